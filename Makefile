@@ -415,10 +415,10 @@ captures: venv lab-deps deb
 # Every order of the election's messages and crashes, within limits (contributing/testing.md).
 .PHONY: explore
 explore: venv
-	$(SIM) --explore --write contributing/testing.md
+	$(SIM) --explore
 
 # The simulation uses all processors; PROCESSES= limits them. KEEP= names a file for the results.
-# SIM_PYTHON= names another Python: PyPy needs half the time (contributing/testing.md).
+# SIM_PYTHON= names another Python: PyPy is faster (contributing/testing.md).
 SEEDS ?= 2000
 SIM_PYTHON ?= $(BIN)/python
 SIM := PYTHONPATH=tests/sim:tests/fakes:tests/bench:common:daemon:client nice $(SIM_PYTHON) -m muster_sim
@@ -442,8 +442,7 @@ sim-cost: venv
 	$(SIM) --cost 3 7 15 100
 
 INPUTS ?= 20000
-# Random input for the peer port, the control socket, the helper and the token parser. Writes its
-# figures to contributing/testing.md.
+# Random input for the peer port, the control socket, the helper and the token parser.
 .PHONY: fuzz
 fuzz: venv
 	PYTHONPATH=tests/fuzz:tests/sim:tests/fakes:tests/bench:common:daemon:client nice $(BIN)/python -m muster_fuzz --inputs $(INPUTS)

@@ -47,7 +47,7 @@ class Run:
 
 def main() -> int:
     """Measure, print the results, and check the ratio."""
-    parser = options.parser("apply", __doc__, "benchapply")
+    parser = options.parser("apply", __doc__, "benchapply", is_published=False)
     parser.add_argument("--rounds", type=int, default=3, help="(default 3)")
     side_by_side.add_option(parser)
     asked = parser.parse_args()
@@ -57,9 +57,7 @@ def main() -> int:
     except MachineError as error:
         print(f"apply: {error}", file=sys.stderr)
         return 1
-    print(text := table(runs, load()))
-    if asked.write:
-        tables.write("apply", text)
+    print(table(runs, load()))
     if OLDER in runs and (ratio := _compare(runs, COMMAND)) > MOST:
         print(f"apply: it takes {ratio:.2f} of the time, the limit is {MOST}", file=sys.stderr)
         return 1

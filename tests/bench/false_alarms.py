@@ -10,7 +10,7 @@ import sys
 import time
 
 from fake_ec2.ports import MachineError
-from muster_bench import fallback, options, pauses, tables
+from muster_bench import fallback, options, pauses
 from muster_bench.failures import await_whole
 from muster_bench.rounds import SIZE, load
 from muster_demo import cluster
@@ -22,7 +22,7 @@ PAUSES = (2.0, 3.0, 4.0, 5.0, 6.0, 7.0, 9.0)
 
 def main() -> int:
     """Form a cluster, load it, and pause a node; fail if a busy node was declared lost."""
-    parser = options.parser("false-alarms", __doc__, "benchalarm")
+    parser = options.parser("false-alarms", __doc__, "benchalarm", is_published=False)
     parser.add_argument("--minutes", type=float, default=10.0, help="of load (default 10)")
     parser.add_argument("--fallback", action="store_true", help="with the watchdog fallback")
     asked = parser.parse_args()
@@ -63,8 +63,6 @@ def main() -> int:
     if asked.fallback:
         text += f" The watchdog reset {resets} nodes."
     print(text)
-    if asked.write:
-        tables.write("alarms", text)
     return 1 if alarms or resets else 0
 
 

@@ -4,7 +4,7 @@ import os
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from muster_bench import options, tables
+from muster_bench import options
 from muster_bench.commits import PAUSE, Row, longest_pause
 from muster_chaos.actions import ACTIONS
 from muster_chaos.campaign import play_all, report_folders
@@ -54,8 +54,8 @@ def _rows(name: str, faults: Sequence[str], package: Path | None) -> Iterator[st
 
 
 def main() -> None:
-    """Measure, print the table, and write it if requested."""
-    parser = options.parser("faults", __doc__, "faults")
+    """Measure, and print the table."""
+    parser = options.parser("faults", __doc__, "faults", is_published=False)
     parser.add_argument("--only", nargs="+", choices=FAULTS["unit"])
     asked = parser.parse_args()
     os.environ.setdefault("MUSTER_LAB", asked.name)
@@ -63,9 +63,7 @@ def main() -> None:
     for name, faults in FAULTS.items():
         wanted = asked.only or set(faults) - ELSEWHERE[name]
         lines += _rows(name, [fault for fault in faults if fault in wanted], asked.deb)
-    print(text := "\n".join(lines))
-    if asked.write:
-        tables.write("faults", text)
+    print("\n".join(lines))
 
 
 if __name__ == "__main__":

@@ -12,7 +12,6 @@ from dataclasses import replace
 from clusters import found
 from kinds.data import DATA
 from kinds.services import holder_of
-from muster_bench import tables
 
 MOST = 1.0  # of the CPU time of the one crm_mon that the supervisor runs in each turn
 _MEASURE = """
@@ -67,7 +66,6 @@ def main() -> int:
     """Measure, print the results, and check them against the limit."""
     parser = ArgumentParser(prog="observation", description=__doc__)
     parser.add_argument("--seconds", type=int, default=180, help="of each row (default 180)")
-    parser.add_argument("--write", action="store_true", help="into docs/reference/benchmarks.md")
     asked, turns = parser.parse_args(), {}
     with found(replace(DATA, scaled=False)) as cluster:
         holder = cluster.named(holder_of(cluster, "db")).instance_id
@@ -84,9 +82,7 @@ def main() -> int:
     shares = {name: sum(spent) / asked.seconds * 100 for name, spent in turns.items()}
     rows = (f"| {x} | {shares[x]:.3f} | {max(turns[x]) * 1000:.0f} |" for x in turns)
     head = f"| the holder, for {asked.seconds} s | % of one core | longest turn, ms of CPU |"
-    print(text := "\n".join((head, "|---|---|---|", *rows)))
-    if asked.write:
-        tables.write("observation", text)
+    print("\n".join((head, "|---|---|---|", *rows)))
     ratio = max(sum(spent) / len(spent) for spent in turns.values()) / peer
     print(f"\nA turn takes {ratio:.2f} of the CPU time of crm_mon; the limit is {MOST}.")
     return int(ratio > MOST)

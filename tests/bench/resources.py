@@ -34,7 +34,7 @@ def timed(what: str) -> Iterator[None]:
 
 def main() -> int:
     """Found the cluster and print one table row for each step."""
-    parser = options.parser("resources", __doc__, "benchres")
+    parser = options.parser("resources", __doc__, "benchres", is_published=False)
     parser.add_argument("--count", type=int, default=MOST_RESOURCES, help="a multiple of 10")
     asked = parser.parse_args()
     spec, lab = large_specs.HEAD + large_specs.resources(asked.count), Lab(asked.name)

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from fake_ec2.ports import MachineError
-from muster_bench import budget, options, scale, tables
+from muster_bench import budget, options, scale
 from muster_bench.scale import Founding
 from muster_lab.client import CHECKOUT, Lab
 from muster_lab.image import newest_package
@@ -23,8 +23,8 @@ POLLING = 20.0  # seconds of the EC2 polling period per node; a shorter rest may
 
 
 def main() -> int:
-    """Run the missing measurements, print the results, and write them if requested."""
-    parser = options.parser("scale", __doc__, "benchscale")
+    """Run the missing measurements, and print the results."""
+    parser = options.parser("scale", __doc__, "benchscale", is_published=False)
     parser.add_argument("--sizes", default="3,5,8,16", help="(default: 3,5,8,16)")
     parser.add_argument("--rounds", type=int, default=1, help="of each size (default 1)")
     parser.add_argument("--rest", type=float, help="seconds at rest (default: one polling period)")
@@ -56,8 +56,6 @@ def main() -> int:
     refused = budget.table(limited, largest.size, CLUSTERS)
     text = "\n\n".join((scale.table(found), scale.work_table(found), refused))
     print(text)
-    if asked.write:
-        tables.write("scale", text)
     return 0
 
 

@@ -8,7 +8,7 @@ import time
 from collections.abc import Callable, Sequence
 
 from fake_ec2.ports import MachineError
-from muster_bench import options, side_by_side, tables
+from muster_bench import options, side_by_side
 from muster_bench.failures import await_whole
 from muster_bench.rounds import SIZE, everywhere
 from muster_bench.services import SERVICE
@@ -50,7 +50,7 @@ PHASES: dict[str, Phase] = {"at rest": lambda *_: time.sleep(PAUSE), "flapping":
 
 def main() -> int:
     """Measure, and print the results."""
-    parser = options.parser("writes", __doc__, "benchwrites")
+    parser = options.parser("writes", __doc__, "benchwrites", is_published=False)
     parser.add_argument("--seconds", type=float, default=300.0, help="of a phase (default 300)")
     parser.set_defaults(older=None)
     asked = parser.parse_args()
@@ -68,9 +68,7 @@ def main() -> int:
     lines = [f"| MB a day, from {asked.seconds:.0f} s | {' | '.join(PHASES)} |", "|---|---|---|"]
     for name in dict.fromkeys((LOGS, ROTATED, *SIZES)):
         lines.append(f"| {name} | {' | '.join(f'{rate[name]:.1f}' for rate in rates)} |")
-    print(text := "\n".join(lines))
-    if asked.write:
-        tables.write("writes", text)
+    print("\n".join(lines))
     return 0
 
 

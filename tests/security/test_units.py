@@ -92,7 +92,7 @@ def test_an_unexplained_omission_would_be_found(tmp_path: Path) -> None:
     "name", ["muster-watch", "muster-watch-remote", "muster-supervisor", "muster-helper@"]
 )
 def test_units_that_load_the_cib_have_memory_for_the_largest(name):
-    """The lab enforces no memory limit. See docs/reference/benchmarks.md, "Large specs"."""
+    """The lab enforces no memory limit. crm_mon needs 335 MiB for 500 resources on 16 nodes."""
     [limit] = values(f"{name}.service", "MemoryMax")
     assert int(limit.removesuffix("M")) > 335
 

@@ -55,16 +55,15 @@ def founding(mustered: Sequence["Round"], bare: Sequence["Round"], size: int) ->
     return "\n".join(lines)
 
 
-def write(section: str, text: str, path: Path | None = None) -> None:
-    """Replace the text between a section's two markers in a document (default: DOCUMENT)."""
-    path = path or DOCUMENT
+def write(section: str, text: str) -> None:
+    """Replace the text between a section's two markers in DOCUMENT."""
     begin, end = f"<!-- {section}: begin -->", f"<!-- {section}: end -->"
-    document = path.read_text(encoding="utf-8")
+    document = DOCUMENT.read_text(encoding="utf-8")
     before, _, rest = document.partition(begin)
     _, mark, after = rest.partition(end)
     if not mark:
-        raise SystemExit(f"{path} lacks the marks {begin} and {end}")
-    path.write_text(f"{before}{begin}\n{text}\n{end}{after}", encoding="utf-8")
+        raise SystemExit(f"{DOCUMENT} lacks the marks {begin} and {end}")
+    DOCUMENT.write_text(f"{before}{begin}\n{text}\n{end}{after}", encoding="utf-8")
 
 
 def _parts(rounds: Sequence["Round"]) -> list[str]:

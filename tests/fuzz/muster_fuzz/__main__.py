@@ -1,13 +1,11 @@
-"""`make fuzz`: runs every target in turn; a clean run is recorded in contributing/testing.md."""
+"""`make fuzz`: runs every target in turn."""
 
 import argparse
 import platform
 import sys
 from collections.abc import Callable
 from datetime import UTC, datetime
-from pathlib import Path
 
-from muster_bench import tables
 from muster_fuzz.attacks import helper, peer, peer_tls, token
 from muster_fuzz.control import control
 from muster_fuzz.report import Report
@@ -19,7 +17,6 @@ RUNS: tuple[tuple[Callable[[int], Report], int], ...] = (  # and the share of th
     (token, 1),
     (control, 1),
 )
-PAGE = Path(__file__).resolve().parents[3] / "contributing/testing.md"
 
 
 def table(reports: list[Report]) -> str:
@@ -57,9 +54,6 @@ def main() -> int:
             problems += report.problems()
             print(table([report]), flush=True)
     print("\n".join(problems))
-    if not problems and given.only is None and PAGE.exists():
-        inputs = sum(report.inputs for report in reports)
-        tables.write("fuzzed", f"{inputs:,} inputs: **0 failures**.", PAGE)
     return 1 if problems else 0
 
 

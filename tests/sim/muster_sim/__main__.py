@@ -7,7 +7,6 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from pathlib import Path
 
-from muster_bench import tables
 from muster_sim import broken, cost, hard_life, many, report, spaces
 from muster_sim.explore import Explorer
 from muster_sim.life import live
@@ -27,7 +26,6 @@ def main(argv: list[str] | None = None) -> int:
     parser.add_argument("--processes", type=int, default=many.processors(), help="side by side")
     parser.add_argument("--keep", type=Path, metavar="FILE", help="append each result to a file")
     parser.add_argument("--report", type=Path, nargs="+", metavar="FILE", help="report from these")
-    parser.add_argument("--write", type=Path, metavar="DOC", help="also write the result there")
     parser.add_argument("--seed", type=int, help="run this seed alone")
     parser.add_argument("--transcript", action="store_true", help="with --seed: tell what happens")
     parser.add_argument("--lives", action="store_true", help="of day two, not of the founding")
@@ -41,7 +39,7 @@ def main(argv: list[str] | None = None) -> int:
     asked = parser.parse_args(argv)
     many.quiet()
     if asked.explore:
-        return _explore(asked.write)
+        return _explore()
     if asked.cost:
         return _cost(asked.cost)
     if asked.broken:
@@ -85,13 +83,8 @@ def _told(found: Iterable[many.Result]) -> Iterator[many.Result]:
 def _reported(
     asked: argparse.Namespace, found: Sequence[many.Result], commits: Iterable[str]
 ) -> int:
-    tables_of_lives = ("postgresql", "hard", "supervised", "lives")
-    table = next((name for name in (*tables_of_lives, "mixed") if getattr(asked, name)), "seeds")
-    told = report.lives if table in tables_of_lives else report.summary
-    text = told(found, commits)
-    print(text)
-    if asked.write is not None:
-        tables.write(table, text.splitlines()[0], asked.write)
+    has_lives = asked.postgresql or asked.hard or asked.supervised or asked.lives
+    print((report.lives if has_lives else report.summary)(found, commits))
     return int(any(result.problem for result in found))
 
 
@@ -125,7 +118,7 @@ def _broken_agent(seeds: int) -> int:
     return int(missed > 0)
 
 
-def _explore(write: Path | None) -> int:
+def _explore() -> int:
     failed = states = 0
     print(*report.EXPLORED, sep="\n")
     for scenario in (*spaces.QUICK, *spaces.LARGE):
@@ -135,10 +128,7 @@ def _explore(write: Path | None) -> int:
         if found.broken:
             failed += 1
             print("\n".join((found.broken, *found.transcript)))
-    total = f"{states:,} states: **{failed} scenarios with a violation**."
-    print(total)
-    if write is not None:
-        tables.write("explored", total, write)
+    print(f"{states:,} states: **{failed} scenarios with a violation**.")
     return int(failed > 0)
 
 

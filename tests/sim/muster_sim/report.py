@@ -1,4 +1,4 @@
-"""Reports of simulation runs. The first line of each goes into contributing/testing.md."""
+"""Reports of simulation runs."""
 
 from collections import Counter
 from collections.abc import Iterable, Sequence
