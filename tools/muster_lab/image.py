@@ -332,12 +332,13 @@ echo '{recipe.USER}:{recipe.PASSWORD}' | chroot "$ROOT" chpasswd
 
 # $0: folder with the sources, the rest: packages. Debian's cloud images have this locale, and some
 # packages configure themselves by it: without one, PostgreSQL's default cluster is SQL_ASCII.
+# That cluster also takes the first free port, which must not depend on what runs on the host.
 _EXTRA_SCRIPT = f"""
 {APT}
 apt "$0" update
 apt "$0" install --download-only --option APT::Install-Recommends=true "$@"
 echo LANG=C.UTF-8 > "$ROOT/tmp/locale"
-chroot "$ROOT" sh -euc 'cat /tmp/locale > /etc/default/locale
+unshare --net chroot "$ROOT" sh -euc 'ip link set lo up; cat /tmp/locale > /etc/default/locale
 apt-get --quiet --yes install /tmp/cache/archives/*.deb' >&2
 """
 
