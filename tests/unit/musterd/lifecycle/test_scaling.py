@@ -379,7 +379,13 @@ def test_member_waits_for_its_successor_unless_it_was_never_in_service():
 
 def test_healthy_member_may_have_been_in_service_between_two_reads():
     state = read(read(four(), LAUNCHING), GOING, SERVING, SERVING, LAUNCHING)
-    assert (acts(state, A), state.scaling.failed_launches) == ({Act.EXTEND}, 0)
+    assert acts(state, A) == {Act.EXTEND}
+
+
+@pytest.mark.parametrize("failures", [(), (("web", NAMES[0]),)])
+def test_launch_of_a_member_counts_as_failed_only_if_it_has_a_fault(failures):
+    state = read(read(seeing(four(), failed=failures), LAUNCHING), GOING, SERVING, SERVING)
+    assert state.scaling.failed_launches == len(failures)
 
 
 def test_nobody_leaves_a_group_that_is_emptied():
