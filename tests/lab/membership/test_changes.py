@@ -5,13 +5,18 @@ import json
 import pytest
 
 from grown import assert_one_cluster, conductor_of
+from guides import read_task
 from incidents import rotate_corosync_key
 from kinds.web import TRIO13
 from muster_kills.points import POINTS_FOLDER
-from observe import configuration, until, until_calls, wait_for
+from observe import configuration, status, until, until_calls, wait_for
+from typed import type_on
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(TRIO13)]
 
+LEAVE, DESTROY = read_task("remove a node")
+[JOIN] = read_task("let a removed node join again")
+UNMARK, UNSTANDBY, START = read_task("cancel a pending removal")
 CONF, TOKENS = "/etc/corosync/corosync.conf", "/var/lib/pcsd/pcs_users.conf"
 POINTS = "expel:middle-confirmed expel:middle-removed admit:middle-mapped admit:middle-added"
 PAIR_SETTINGS = ["two_node", "pcmk_delay_max", "priority-fencing-delay"]
@@ -33,11 +38,52 @@ def test_member_leaves_and_rejoins_and_the_rest_are_a_pair_meanwhile(cluster):
     assert_one_cluster(cluster)
     assert pair_settings(cluster) == PAIR_SETTINGS
 
-    cluster.run(leaving, "muster join")
+    type_on(cluster.lab, leaving, JOIN)
     cluster.nodes.append(leaving)
     assert_one_cluster(cluster)
     assert pair_settings(cluster) == []
     assert cluster.disturbances(mark) == []
+
+
+@pytest.mark.soak
+def test_removal_of_the_dc_is_cancelled(cluster):
+    lab, dc = cluster.lab, cluster.dc()
+    others, before = cluster.others(dc), cluster.run(dc, f"cat {CONF}")
+    for node in others:  # so that the removal stays pending
+        cluster.run(node, "systemctl stop musterd")
+    type_on(lab, dc, LEAVE, NODE=dc.hostname)
+    cluster.settle()
+    assert "muster-leaves" in configuration(lab, others[0].instance_id)
+
+    type_on(lab, others[0], UNMARK, NODE=dc.hostname)
+    for node in others:
+        cluster.run(node, "systemctl start musterd")
+    wait_for(lab, "formed", [others[0].instance_id])
+    type_on(lab, others[0], UNSTANDBY, NODE=dc.hostname)
+    type_on(lab, dc, START)
+    cluster.healthy()
+    assert_one_cluster(cluster)
+    assert cluster.run(dc, f"cat {CONF}") == before
+
+
+@pytest.mark.soak
+@pytest.mark.timeout(900)
+def test_member_that_was_removed_while_off_joins_again(cluster):
+    lab, dc = cluster.lab, cluster.dc()
+    away = cluster.others(dc, cluster.holder())[0]
+    lab.stop(away.instance_id)
+    cluster.until(lambda: "member-stopped" in cluster.codes(dc), "the stop is reported")
+    type_on(lab, dc, LEAVE, NODE=away.hostname)
+    cluster.nodes = cluster.others(away)
+    assert_one_cluster(cluster)
+
+    lab.start_node(away.instance_id)
+    lab.wait_boot(away.instance_id)
+    cluster.until(lambda: DESTROY in str(status(lab, away.instance_id)), "status advises the same")
+    type_on(lab, away, DESTROY)
+    type_on(lab, away, JOIN)
+    cluster.nodes.append(away)
+    assert_one_cluster(cluster)
 
 
 @pytest.mark.destructive

@@ -3,15 +3,21 @@
 import pytest
 
 from grown import assert_one_cluster
+from guides import read_task
 from kinds.web import TRIO13
 from observe import decisions, ids, status, stops, wait_for
+from typed import type_on
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(TRIO13)]
+
+CHECK, STOP = read_task("replace a member's root volume")
 
 
 def test_stopped_member_is_left_alone_and_rejoins_with_a_blank_root_volume(cluster):
     lab, dc = cluster.lab, cluster.dc()
     stopped = cluster.others(dc, cluster.holder())[0].instance_id
+    type_on(lab, dc, CHECK, NODE=lab.node(stopped).hostname)
+    type_on(lab, lab.node(stopped), STOP)
     lab.stop(stopped)
     calls = stops(lab, stopped)
     cluster.until(lambda: "member-stopped" in cluster.codes(dc), "the stop is reported", 90)
