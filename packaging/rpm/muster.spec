@@ -139,7 +139,10 @@ fi
 exit 0
 
 %changelog
-* Thu Dec 31 2026 muster maintainers <muster@localhost> - 0.5.0-%{muster_release}
+* Sat Jan 02 2027 muster maintainers <muster@localhost> - 0.6.0-%{muster_release}
+- See CHANGELOG.md
+
+* Thu Dec 31 2026 muster maintainers <muster@localhost> - 0.5.0-1
 - See CHANGELOG.md
 
 * Tue Dec 29 2026 muster maintainers <muster@localhost> - 0.4.0-1

@@ -237,7 +237,7 @@ def test_nothing_of_the_caller_reaches_a_program(unpacked: Unpacked, tmp_path: P
         text=True,
         check=False,
     )
-    assert (told.stdout, told.stderr, told.returncode) == ("muster 0.5.0\n", "", 0)
+    assert (told.stdout, told.stderr, told.returncode) == ("muster 0.6.0\n", "", 0)
 
 
 IMPORT_ALL = """
