@@ -157,6 +157,28 @@ async def test_removed_member_stays_out_until_join_is_run(
     await whole(region)
 
 
+@pytest.mark.parametrize("delay", [0.0, 0.3, 1.1, 2.5, 4.0])
+async def test_join_directly_after_destroy_is_not_dropped(region, delay):
+    leaver = region.nodes[2]
+    leaver.crash()
+    leaver.becomes(InstanceState.STOPPED)
+    region.cluster.marked.add(leaver.instance_id)
+    assert await region.until(lambda: len(region.nodes[0].host.disk.members) == SIZE - 1, 600.0)
+    leaver.becomes(InstanceState.RUNNING)
+    leaver.boot()
+    assert await region.until(lambda: region.phases()[2] == "leaving", 600.0)
+    await asyncio.sleep(delay)
+
+    leaver.host.leave_cluster()  # pcs cluster destroy
+    while leaver.host.disk.uuid:  # noqa: ASYNC110
+        await asyncio.sleep(0.01)
+    operation = await leaver.engine.join("uid 0")
+    assert operation.state == "running"
+    await whole(region)
+    assert leaver.engine.operation(operation.id).state == "done"
+    assert len(_uuids(region)) == 1
+
+
 async def test_a_join_waits_for_the_end_of_a_partition(region: SimRegion) -> None:
     alone, rest = region.nodes[2].instance_id, [n.instance_id for n in region.nodes[:2]]
     region.faults.cut = {pair for n in rest for pair in ((alone, n), (n, alone))}

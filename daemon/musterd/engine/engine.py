@@ -28,7 +28,7 @@ from musterd.status.hello import hello_at
 from musterd.status.metrics import metrics_of
 from musterd.status.public_status import config_of, preflight_of
 
-SURVEY_WITHIN = 10.0  # max. seconds preflight waits for a fresh survey (usually 0.5 s)
+SURVEY_WITHIN = 10.0  # max. seconds a request waits for a fresh survey (usually 0.5 s)
 HELLO_WITHIN = 0.2  # seconds for a hello with the new facts to arrive
 
 
@@ -70,6 +70,10 @@ class Engine(Loop):
 
     async def join(self, asked_by: str) -> Operation:
         """Reload the spec and (re)join. Idempotent."""
+        if self._state.formed and not self._state.removed:
+            # `pcs cluster destroy` may have just run, and a member ignores this request.
+            await self._refresh_cluster()
+            await self._survey()
         operation = self._requests.join(self._state, asked_by)
         await self._inbox.put(requests.JoinAsked())
         return operation
