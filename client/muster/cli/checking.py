@@ -83,6 +83,15 @@ def require_valid_on_node(
     _require_valid(replace(report, file=name or report.file), context, fix)
 
 
+def replaces_addresses(content: bytes, path: Path) -> bool:
+    """Return True if a new muster.toml would change addresses that this node's user data lists."""
+    use_libraries()
+    from muster_check import checker
+
+    before, after = (checker.check_on_node(each, path).spec for each in (b"", content))
+    return bool(before and after and before.address and before.address != after.address)
+
+
 def _require_valid(report: "Report", context: Context, fix: str) -> None:
     context.complain(*lines(report))
     if not report.valid:

@@ -117,7 +117,11 @@ def _contradicts_founding(asked: spec_file.Table, context: Context) -> bool:
         decided = dict(part(context.client.config(), "spec"))
     except ClientError:
         return False  # the file is also written for a musterd that has not started
-    return bool(decided and spec_file.contradictions(decided, asked))
+    if decided and spec_file.contradictions(decided, asked):
+        return True
+    # The file's list replaces the whole list of the user data, so being part of it is not enough.
+    content = join_spec.format_file(asked).encode()
+    return "address" in asked and checking.replaces_addresses(content, Path(context.spec_file))
 
 
 def _check(path: Path, asked: spec_file.Table, context: Context) -> None:

@@ -15,7 +15,9 @@ from muster.cli import main as cli
 from muster.cli.context import Context
 from muster.commands import join
 from muster.spec import spec_file
+from muster_spec.spec import loader
 from muster_spec.spec.loader import of_tables, public
+from muster_spec.spec.schema import Tags
 
 ASKED = ["join", "--cluster", "web", "--size", "3"]
 ACCEPTED = {
@@ -154,6 +156,31 @@ def test_options_may_repeat_precede_or_repair_a_founding(accepting, context, pha
     decide_on(accepting, phase, address)
     assert cli.main([*ASKED, "--address", "10.0.0.68"], context) == 0
     assert Path(context.spec_file).exists()
+
+
+@pytest.mark.parametrize(
+    ("more", "options", "code"),
+    [
+        ("", [], 0),
+        ('kind = "secondary-ip"', [], 0),
+        ('elastic_ip = "35.169.153.122"', ["--elastic-ip", "35.169.153.122"], 0),
+        ('elastic_ip = "35.169.153.122"', [], 1),
+        ('group = "front"', [], 1),
+        ('[[address]]\nprivate_ip = "10.0.0.69"', [], 1),
+    ],
+)
+def test_address_may_not_replace_what_user_data_adds_to_it_during_a_founding(
+    accepting, context, monkeypatch, tmp_path, more, options, code
+):
+    user_data = tmp_path / "user-data.toml"
+    user_data.write_text(f'[[address]]\nprivate_ip = "10.0.0.68"\n{more}', encoding="utf-8")
+    monkeypatch.setattr(loader, "USER_DATA_FILE", user_data)
+    sources = (Tags("web", 3), user_data, Path(context.spec_file))
+    decided = loader.load(*sources)
+    accepting.status = asdict(founding())
+    accepting.raw["/v1/config"] = counted({"spec": public(decided.spec)})
+    found = cli.main([*ASKED, "--address", "10.0.0.68", *options], context)
+    assert (found, loader.load(*sources).digest) == (code, decided.digest)
 
 
 def test_spec_is_written_while_musterd_does_not_answer(accepting, context):
