@@ -5,6 +5,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from muster.client.transport import ACTIVATION
 from muster_common.errors import CloudError, CloudErrorKind
 from muster_common.messages.cluster.membership import MEMBERS_UNLISTED
 from muster_common.messages.message import Problem
@@ -177,6 +178,19 @@ async def test_join_directly_after_destroy_is_not_dropped(region, delay):
     await whole(region)
     assert leaver.engine.operation(operation.id).state == "done"
     assert len(_uuids(region)) == 1
+
+
+@pytest.mark.parametrize("seconds", [0.5, 9.0, 60.0])
+async def test_join_on_members_is_answered_in_time_and_changes_nothing(region, seconds):
+    before = [(node.host.started_at, node.host.disk) for node in region.nodes]
+    for node in region.nodes:
+        node.host.durations = {**node.host.durations, Verb.SURVEY: seconds}
+    for _ in range(2):  # the second request may find a survey in progress
+        async with asyncio.timeout(ACTIVATION):
+            operations = await asyncio.gather(*(one.engine.join("uid 0") for one in region.nodes))
+        assert {one.state for one in operations} == {"done"}
+    assert not await region.until(lambda: set(region.phases()) != {"formed"}, 120.0)
+    assert [(node.host.started_at, node.host.disk) for node in region.nodes] == before
 
 
 async def test_a_join_waits_for_the_end_of_a_partition(region: SimRegion) -> None:

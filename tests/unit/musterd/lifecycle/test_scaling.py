@@ -388,6 +388,21 @@ def test_launch_of_a_member_counts_as_failed_only_if_it_has_a_fault(failures):
     assert state.scaling.failed_launches == len(failures)
 
 
+def test_offline_member_that_was_last_read_as_pending_is_a_failed_launch():
+    """Its faults are looked for only while it waits for the launch hook."""
+    state = read(fenced(offline(three(), NAMES[1])), SERVING, Lifecycle.PENDING, SERVING)
+    state = read(state, SERVING, GOING, SERVING, seconds=LONG)
+    assert (acts(state, B), state.scaling.failed_launches) == ({Act.CONTINUE}, 1)
+
+
+@pytest.mark.parametrize(
+    ("others", "expected"), [(CURRENT, {Act.DEPART, Act.EXTEND}), (BEHIND, {Act.EXTEND})]
+)
+def test_healthy_new_member_that_is_surplus_leaves_unless_it_has_the_last_copy(others, expected):
+    state = with_database(four(), PRIMARY, others, others, others)
+    assert acts(read(read(state, LAUNCHING), *OLD, seconds=LONG), A) == expected
+
+
 def test_nobody_leaves_a_group_that_is_emptied():
     state = read(three(), GOING, GOING, GOING, desired=0, seconds=LONG)
     assert [acts(state, one) for one in (A, B, C)] == [{Act.EXTEND}] * 3
