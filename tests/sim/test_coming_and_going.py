@@ -158,8 +158,9 @@ async def test_removed_member_stays_out_until_join_is_run(
     await whole(region)
 
 
-@pytest.mark.parametrize("delay", [0.0, 0.3, 1.1, 2.5, 4.0])
-async def test_join_directly_after_destroy_is_not_dropped(region, delay):
+@pytest.fixture
+async def leaver(region):
+    """A running node that was removed while it was off."""
     leaver = region.nodes[2]
     leaver.crash()
     leaver.becomes(InstanceState.STOPPED)
@@ -168,11 +169,38 @@ async def test_join_directly_after_destroy_is_not_dropped(region, delay):
     leaver.becomes(InstanceState.RUNNING)
     leaver.boot()
     assert await region.until(lambda: region.phases()[2] == "leaving", 600.0)
-    await asyncio.sleep(delay)
+    return leaver
 
-    leaver.host.leave_cluster()  # pcs cluster destroy
-    while leaver.host.disk.uuid:  # noqa: ASYNC110
+
+async def destroy(node):
+    node.host.leave_cluster()
+    while node.host.disk.uuid:  # noqa: ASYNC110
         await asyncio.sleep(0.01)
+
+
+async def test_join_after_destroy_outlasts_a_slow_survey(region, leaver):
+    usual = leaver.host.durations
+    leaver.host.durations = {**usual, Verb.SURVEY: 60.0}
+    await destroy(leaver)
+    await leaver.engine.join("uid 0")
+    leaver.host.durations = usual
+    await whole(region)
+
+
+async def test_earlier_join_does_not_undo_a_destroy(region, leaver):
+    leaver.host.durations = {**leaver.host.durations, Verb.SURVEY: 60.0}
+    leaver.host.started_at = None  # pcs cluster stop
+    await leaver.engine.join("uid 0")
+    await asyncio.sleep(300.0)
+    await destroy(leaver)
+    await asyncio.sleep(600.0)
+    assert region.phases() == ["formed", "formed", "leaving"]
+
+
+@pytest.mark.parametrize("delay", [0.0, 0.3, 1.1, 2.5, 4.0])
+async def test_join_directly_after_destroy_is_not_dropped(region, leaver, delay):
+    await asyncio.sleep(delay)
+    await destroy(leaver)
     operation = await leaver.engine.join("uid 0")
     assert operation.state == "running"
     await whole(region)

@@ -39,6 +39,8 @@ class JoinAsked(Event):
     def _after(self, state: NodeState) -> NodeState:
         if state.removed:
             state = follow_cluster.leave_behind(state)
+        is_unsurveyed = state.facts_stale or state.surveying
+        is_pending = state.formed and state.cluster is None and is_unsurveyed
         topics = {one for one in state.attempts if one != _INSTANCES or may_read_instances(state)}
         token = replace(state.token, doubted=True) if state.token is not None else None
         return evolve(
@@ -46,7 +48,8 @@ class JoinAsked(Event):
             token=token,
             node_stale=not identity.name_is_final(state),
             spec_stale=True,
-            facts_stale=state.facts_stale or not state.formed,
+            facts_stale=state.facts_stale or not state.formed or is_pending,
+            join_pending=is_pending,
             # Outdated facts must not be used to found a cluster.
             facts=state.facts if state.membership is not None else None,
         )

@@ -145,6 +145,13 @@ def _followed(state: NodeState) -> tuple[NodeState, Problem | None]:
     if state.membership is None or state.facts is None or state.facts_stale:
         return state, None
     is_destroyed = state.facts.corosync is CorosyncConfig.ABSENT and not state.facts.damaged
+    if state.join_pending:
+        if state.surveying:
+            return state, None
+        state = evolve(state, join_pending=False)
+        if is_destroyed:
+            state = leave_behind(_changed(state, removed=True))
+            return evolve(state, facts=None, spec_stale=True), messages.IS_REMOVED()
     if is_destroyed and not state.removed:
         return _changed(state, removed=True), messages.IS_REMOVED()
     if state.removed and state.facts.corosync is CorosyncConfig.OURS:

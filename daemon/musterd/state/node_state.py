@@ -407,6 +407,7 @@ class NodeState:
     joining: bool = False  # this node asks to join it
     formed: bool = False  # this node belongs to it, and it is complete
     removed: bool = False  # the members removed this node: it rejoins only on request
+    join_pending: bool = False  # such a request waits for a survey that may show the removal
     listed: bool = False  # the members count this node among them
     mismatch_since: float | None = None  # when a member first listed others, or none at all
     offer: str = field(default="", repr=False)  # the conductor's token for this node's pcsd
