@@ -1,12 +1,15 @@
 """The archive: a tar file that only its owner can read."""
 
+import errno
 import io
 import os
 import tarfile
 from collections.abc import Mapping
+from contextlib import suppress
 from pathlib import Path
 
 from muster.errors import ClientError
+from muster_common import atomic_files
 
 MODE = 0o600
 
@@ -34,6 +37,8 @@ def save(path: Path, content: bytes, mode: int = MODE) -> None:
         with os.fdopen(os.open(path, flags, mode), "wb") as file:
             begun = True
             file.write(content)
+            file.flush()
+            _sync(file.fileno(), path.parent)
     except OSError as error:
         if begun:
             path.unlink(missing_ok=True)
@@ -42,6 +47,17 @@ def save(path: Path, content: bytes, mode: int = MODE) -> None:
             why=error.strerror or str(error),
             fix="run this command again with --output ANOTHER-FILE",
         ) from error
+
+
+def _sync(descriptor: int, folder: Path) -> None:
+    """The user chooses the file system: it may have no sync, and no links for `atomic_files`."""
+    try:
+        os.fsync(descriptor)
+        with suppress(PermissionError):  # a directory may be writable but not readable
+            atomic_files.sync_folder(folder)
+    except OSError as error:
+        if error.errno not in {errno.EINVAL, errno.ENOTSUP}:
+            raise
 
 
 def pack(folder: str, files: Mapping[str, str], moment: float) -> bytes:
