@@ -88,6 +88,17 @@ def test_readme_ends_in_a_passed_drill_and_a_new_image_rolls_with_one_move(tmp_p
         assert destroy(lab, shell, "web") == set()
 
 
+@pytest.mark.soak
+def test_readme_runs_with_the_command_from_a_git_url(tmp_path):
+    *creation, drill = block_with("README.md", "muster init nginx")
+    programs = install(tmp_path / "venv", "git")
+    with workstation(tmp_path, "git", extra=["nginx"], programs=programs) as (lab, shell):
+        for command in creation:
+            type_in(shell, command)
+        assert drill_new_cluster(lab, shell, drill) == "unproven"
+        assert destroy(lab, shell, "web") == set()
+
+
 @pytest.mark.no_nodes
 def test_installation_from_git_runs_and_has_the_files_of_init(tmp_path):
     folder = install(tmp_path, "git")
