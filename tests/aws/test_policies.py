@@ -184,3 +184,9 @@ def test_a_missing_and_a_superfluous_permission_are_found(recorded: Recorded) ->
 )
 def test_a_statement_that_never_applies_is_found(change: dict[str, Any], fault: str) -> None:
     assert any(found.endswith(fault) for found in faults(DISK | change))
+
+
+@pytest.mark.parametrize(("kind", "count"), [("recovery-point", 0), ("recovery-points", 2)])
+def test_recovery_point_is_a_resource_of_aws_backup(kind, count):
+    tagging = {"Action": "backup:TagResource", "Resource": f"arn:aws:backup:R:A:{kind}:*"}
+    assert len(list(faults(DISK | tagging))) == count

@@ -111,6 +111,11 @@ def resource_types(name: str) -> dict[str, str]:
         found.setdefault(
             kind, later["Resources"][kind.lower()]["ARNFormats"][0].replace(".*", "${Id}")
         )
+    for kind, form in found.items():
+        if service == "backup" and "${Vendor}" in form:
+            # The reference leaves the service open. This is the ARN in AWS's managed backup policy.
+            form_of_efs = form.replace("${Vendor}", "backup")
+            found[kind] = form_of_efs.replace("${ResourceType}", "recovery-point")
     return found
 
 
