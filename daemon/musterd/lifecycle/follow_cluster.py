@@ -146,12 +146,7 @@ def _followed(state: NodeState) -> tuple[NodeState, Problem | None]:
         return state, None
     is_destroyed = state.facts.corosync is CorosyncConfig.ABSENT and not state.facts.damaged
     if state.join_pending:
-        if state.surveying:
-            return state, None
-        state = evolve(state, join_pending=False)
-        if is_destroyed:
-            state = leave_behind(_changed(state, removed=True))
-            return evolve(state, facts=None, spec_stale=True), messages.IS_REMOVED()
+        return _after_pending_join(state, is_destroyed=is_destroyed)
     if is_destroyed and not state.removed:
         return _changed(state, removed=True), messages.IS_REMOVED()
     if state.removed and state.facts.corosync is CorosyncConfig.OURS:
@@ -161,6 +156,19 @@ def _followed(state: NodeState) -> tuple[NodeState, Problem | None]:
         return state, None
     changed = _changed(evolve(state, membership=members), removed=state.removed)
     return changed, messages.MEMBERS_CHANGED(members=_names(members))
+
+
+def _after_pending_join(
+    state: NodeState, *, is_destroyed: bool
+) -> tuple[NodeState, Problem | None]:
+    """The request ends with its survey, so that it cannot undo a later `pcs cluster destroy`."""
+    if state.surveying:
+        return state, None
+    state = evolve(state, join_pending=False)
+    if not is_destroyed:
+        return _followed(state)
+    state = leave_behind(_changed(state, removed=True))
+    return evolve(state, facts=None, spec_stale=True), messages.IS_REMOVED()
 
 
 def _followed_from_outside(state: NodeState) -> tuple[NodeState, Problem | None]:
