@@ -40,3 +40,9 @@ def test_file_system_without_sync_still_gets_the_file(tmp_path, monkeypatch, kin
     fail_sync(monkeypatch, kind, number)
     archive.save(tmp_path / "backup", b"content")
     assert (tmp_path / "backup").read_bytes() == b"content"
+
+
+def test_directory_that_denies_its_sync_still_gets_the_file(tmp_path, monkeypatch):
+    fail_sync(monkeypatch, stat.S_ISDIR, errno.EACCES)
+    archive.save(tmp_path / "backup", b"content")
+    assert (tmp_path / "backup").read_bytes() == b"content"
