@@ -143,10 +143,10 @@ tofu gitea:
 	micromamba create --yes --quiet --prefix '$(CURDIR)/build/$@' --channel conda-forge $(FROM_CONDA)
 
 # .ci/run, the long tests and a third of the soak, on one commit; continues after an interruption.
-# PART='NAME...' selects parts, and STATUS=1 only prints the results so far.
+# PART='NAME...' selects parts, STATUS=1 only prints the results so far, and SAVE=1 writes a checkpoint.
 .PHONY: release-check
 release-check: venv
-	@PYTHONPATH=tools $(BIN)/python -m muster_gate $(PART) $(if $(STATUS),--status)
+	@PYTHONPATH=tools $(BIN)/python -m muster_gate $(PART) $(if $(STATUS),--status) $(if $(SAVE),--save)
 
 # Installs and builds what the long tests need, so that pytest can run any of them.
 .PHONY: long-deps

@@ -11,7 +11,7 @@ import sys
 from contextlib import suppress
 from pathlib import Path
 
-from muster_gate import lanes, soak
+from muster_gate import checkpoint, lanes, soak
 from muster_gate.results import FAILED, Part, summary
 from muster_lab.client import CHECKOUT, Lab
 from muster_lab.image import newest_package
@@ -36,10 +36,10 @@ IGNORED = (
 
 
 def clean_commit() -> str:
-    """Return the commit that is checked out; exit if the files differ from it."""
-    if changes := _git("status", "--porcelain", "--", f":!{soak.RECORD}"):
+    """Return the commit under test; exit if the files differ from it."""
+    if changes := _git("status", "--porcelain", "--", *checkpoint.TESTED_FILES):
         sys.exit(f"Results belong to a commit. Commit or stash these changes first:\n{changes}")
-    return _git("rev-parse", "HEAD")[:12]
+    return checkpoint.commit_under_test()
 
 
 def _git(*arguments: str) -> str:
@@ -104,6 +104,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="muster_gate", description=__doc__)
     parser.add_argument("parts", nargs="*", help="default: all that this gate needs")
     parser.add_argument("--status", action="store_true", help="print the results; run nothing")
+    parser.add_argument("--save", action="store_true", help=f"also write them to {checkpoint.FILE}")
     options = parser.parse_args()
     for name in IGNORED:
         os.environ.pop(name, None)
@@ -112,14 +113,18 @@ def main() -> int:
     parts = {part.name: part for part in plan(folder)}
     if unknown := [name for name in options.parts if name not in parts]:
         sys.exit(f"There is no part {unknown[0]}. The parts are: {' '.join(parts)}")
+    checkpoint.restore(list(parts.values()), folder)
     soaked = [part for part in parts.values() if part.name.startswith(soak.PREFIX)]
-    later = {part.name for part in soaked}.difference(soak.share(soaked, folder))
+    share = soak.share(soaked, folder)
+    later = {part.name for part in soaked}.difference(share)
     names = options.parts or [name for name in parts if name not in later]
     selected = [parts[name] for name in dict.fromkeys(names)]
     if not options.status:
         if any(part.remaining() for part in selected):
             run(selected, folder)
         soak.record(soaked)
+    if options.save:
+        checkpoint.save(list(parts.values()), folder, share)
     # A part outside the share is optional, but its failure is as final as any other.
     lacking = " ".join(
         name
@@ -130,6 +135,8 @@ def main() -> int:
     text = summary([part for part in parts.values() if part not in waiting]) + soak.summary(waiting)
     if _git("status", "--porcelain", "--", str(soak.RECORD)):
         text += f"\n\nCommit {soak.RECORD} once this gate is over: it has new passes."
+    if options.save:
+        text += f"\n\nCommit {checkpoint.FILE}; any clone then continues from these results."
     verdict = f"NOT passed; failed or unfinished: {lacking}" if lacking else "passed"
     text += f"\n\nrelease-check of {folder.name}: {verdict}\n"
     (folder / "summary.txt").write_text(text, "utf-8")

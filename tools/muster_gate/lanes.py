@@ -68,7 +68,7 @@ class Job:
         is_complete = is_explained and (part.command or not part.remaining())
         outcome = NOT_RUN if interrupted else PASSED if is_complete else FAILED
         seconds = round(time.monotonic() - self._began, 1)
-        reason = f"exit code {code}; see {part.file('log')}"
+        reason = f"exit code {code}; see {os.path.relpath(part.file('log'))}"
         Entry(part.name, WHOLE, outcome, seconds, reason).append_to(part.file("jsonl"))
         verdict = "interrupted" if interrupted else "passed" if part.has_passed() else "FAILED"
         _say(f"{part.name}: {verdict} after {seconds / 60:.1f} min")

@@ -11,6 +11,7 @@ from muster_gate.results import Part, write_json
 
 PREFIX = "soak-"
 SHARES = 3
+SHARE = "share.json"
 # Tracked, so that a fresh clone has it. It affects no test, so it may differ from the commit.
 RECORD = Path("tools/muster_gate/soak-passes.json")
 
@@ -25,7 +26,7 @@ def longest_waiting(sizes: Mapping[str, int], passed: Mapping[str, str]) -> list
 
 def share(parts: list[Part], folder: Path) -> list[str]:
     """Return the parts for a commit. They are chosen once, because each pass changes the order."""
-    file = folder / "share.json"
+    file = folder / SHARE
     if not file.exists():
         sizes = {part.name: len(part.tests) for part in parts}
         write_json(file, longest_waiting(sizes, {name: at for name, (at, _) in read().items()}))
@@ -46,6 +47,8 @@ def record(parts: list[Part]) -> None:
     known = read()
     passes = {part.name: known[part.name] for part in parts if part.name in known}
     for part in filter(Part.has_passed, parts):
+        if part.name in known and known[part.name][1] == part.folder.name:
+            continue  # a restored file has the time of its restore
         ended = datetime.fromtimestamp(part.file("jsonl").stat().st_mtime, UTC)
         own = ended.isoformat(timespec="seconds"), part.folder.name
         passes[part.name] = max(own, passes.get(part.name, own))

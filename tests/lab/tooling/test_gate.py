@@ -8,7 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from muster_gate import soak
+import rotation
+from muster_gate import checkpoint, soak
 from muster_gate.lanes import choose
 from muster_gate.results import Entry, Part
 
@@ -192,8 +193,7 @@ def test_share_of_the_soak_is_fixed_for_a_commit_and_moves_on_in_a_fresh_clone(m
     assert calls() == ["a", "interrupt"] * 2
     for following in "bca":
         commit("")  # only the record has changed
-        subprocess.run(["git", "clone", "-q", ".", "build/clone"], check=True)
-        monkeypatch.chdir("build/clone")
+        move_to_clone(monkeypatch)
         gate()
         assert set(calls()) - {"interrupt"} == {following}
 
@@ -205,6 +205,74 @@ def test_failed_part_of_the_soak_fails_the_gate_and_keeps_waiting():
     assert list(soak.read()) == ["soak-a-no-nodes"]
     commit("")
     assert (gate()[0], calls()) == (1, ["b", "a", "b"])
+
+
+def move_to_clone(monkeypatch):
+    subprocess.run(["git", "clone", "-q", ".", "build/clone"], check=True)
+    monkeypatch.chdir("build/clone")
+
+
+def test_another_clone_continues_from_the_checkpoint_with_the_same_share(monkeypatch):
+    write_soak(a="pass", b="pass", c="pass")
+    tests = 'def test_first(): count("first")'
+    commit(tests)
+    tested = checkpoint.commit_under_test()
+    assert gate("--save", "soak-a-no-nodes")[0] == 0
+    passes = soak.read()
+    assert str(Path.cwd()) not in checkpoint.FILE.read_text()
+    commit(tests)  # only the checkpoint and the soak's record have changed
+    move_to_clone(monkeypatch)
+    code, output = gate()
+    assert (code, calls(), soak.read()) == (0, ["first"], passes)
+    assert f"release-check of {tested}: passed" in output
+
+
+def test_checkpoint_keeps_a_failure_until_a_tested_file_changes(monkeypatch):
+    tests = """
+def test_a(): count("a"); assert os.getcwd().endswith("/clone")
+def test_b(): count("b")
+"""
+    commit(tests)
+    assert gate("--save")[0] == 1
+    commit(tests)
+    move_to_clone(monkeypatch)
+    assert (gate()[0], Path("build/calls").exists()) == (1, False)
+    commit(tests + "# changed")
+    assert (gate()[0], calls()) == (0, ["a", "b"])
+
+
+def test_checkpoint_is_merged_once_and_replaces_no_local_failure():
+    commit("def test_a(): assert count('a') == 1")
+    assert gate("--save")[0] == 0
+    [results] = Path("build").glob("*/*/subject-no-nodes.jsonl")
+    results.unlink()
+    saved = checkpoint.FILE.replace("build/saved")
+    assert gate()[0] == 1
+    saved.replace(checkpoint.FILE)
+    assert gate()[0] == 1
+    merged = results.read_text()
+    assert (gate()[0], results.read_text()) == (1, merged)
+
+
+@pytest.mark.parametrize("kept", [slice(0), slice(-1), slice(1, None)])
+def test_damaged_checkpoint_is_refused(kept):
+    commit("def test_a(): pass")
+    gate("--save")
+    checkpoint.FILE.write_text("\n".join(checkpoint.FILE.read_text().splitlines()[kept]))
+    code, output = gate()
+    assert (code, f"{checkpoint.FILE} cannot be read" in output) == (1, True)
+
+
+def test_committed_checkpoint_keeps_the_choice_of_cases(monkeypatch):
+    monkeypatch.setattr(rotation, "CHECKOUT", Path.cwd())
+    monkeypatch.delenv("MUSTER_ALL_CASES", raising=False)
+    commit("def test_a(): pass")
+    chosen = rotation.choose(range(1000), 5)
+    gate("--status", "--save")
+    commit("def test_a(): pass")
+    assert rotation.choose(range(1000), 5) == chosen
+    commit("def test_b(): pass")
+    assert rotation.choose(range(1000), 5) != chosen
 
 
 @pytest.mark.parametrize("count", [0, 1, 4, 35])
