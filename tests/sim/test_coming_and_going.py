@@ -182,9 +182,20 @@ async def test_join_after_destroy_outlasts_a_slow_survey(region, leaver):
     usual = leaver.host.durations
     leaver.host.durations = {**usual, Verb.SURVEY: 60.0}
     await destroy(leaver)
-    await leaver.engine.join("uid 0")
+    asked = await leaver.engine.join("uid 0")
     leaver.host.durations = usual
+    assert await region.until(lambda: leaver.engine.operation(asked.id).state == "done", 600.0)
+    assert leaver.host.disk.uuid, "the operation ended before the node had joined"
     await whole(region)
+
+
+async def test_join_on_a_stopped_member_ends_with_its_slow_survey(region):
+    member = region.nodes[2]
+    member.host.durations = {**member.host.durations, Verb.SURVEY: 60.0}
+    member.host.started_at = None  # pcs cluster stop
+    asked = await member.engine.join("uid 0")
+    assert asked.state == "running"
+    assert await region.until(lambda: member.engine.operation(asked.id).state == "done", 600.0)
 
 
 async def test_earlier_join_does_not_undo_a_destroy(region, leaver):

@@ -74,6 +74,9 @@ class Engine(Loop):
             # `pcs cluster destroy` may have just run, and a member ignores this request.
             await self._refresh_cluster()
             await self._survey()
+            await self._inbox.put(requests.JoinAsked())
+            await self.ping()  # the state then says whether the request waits for a survey
+            return self._requests.join(self._state, asked_by)
         operation = self._requests.join(self._state, asked_by)
         await self._inbox.put(requests.JoinAsked())
         return operation

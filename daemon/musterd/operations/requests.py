@@ -34,7 +34,8 @@ class Requests:
 
     def join(self, state: NodeState, asked_by: str) -> Operation:
         """Return the join operation, new or in progress."""
-        begins = "done" if state.formed and not state.removed else "running"
+        is_member = state.formed and not (state.removed or state.join_pending)
+        begins = "done" if is_member else "running"
         return self.operations.running("join") or self._new("join", asked_by, begins)
 
     def leave(self, state: NodeState, asked_by: str, name: str) -> Operation:
@@ -102,7 +103,8 @@ class Requests:
 
     def settle(self, state: NodeState) -> None:
         """Update the progress of each operation."""
-        self.operations.reached(state.outlook.phase, state.outlook.reason)
+        if not state.join_pending:
+            self.operations.reached(state.outlook.phase, state.outlook.reason)
         for leaving in self.operations.departures():
             stands, problems = maintenance.departure(state, leaving.member)
             self.operations.advance(leaving.id, stands, sentence(problems))
