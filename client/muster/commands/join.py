@@ -2,18 +2,21 @@
 
 import argparse
 import re
+import time
 from ipaddress import AddressValueError, IPv4Address
+from math import inf
 from pathlib import Path
 
 from muster.cli import checking
 from muster.cli.context import Context, require_root
+from muster.cli.operation import follow
 from muster.cli.progress import Progress
 from muster.cluster import cluster_change
 from muster.commands import wait
 from muster.errors import ClientError, SpecConflictError
 from muster.spec import spec_file
 from muster_api.constants import CLUSTER_NAME, Exit
-from muster_api.json_fields import part, text
+from muster_api.json_fields import Document, part, text
 from muster_common import join_spec
 
 GRACE = 5.0  # seconds in which musterd may still report a failure of the old spec
@@ -103,20 +106,38 @@ def run(options: argparse.Namespace, context: Context) -> int:
     cluster_change.allow_joining()
     operation = context.client.join()
     if options.wait:
-        return wait.until(context, "formed", options.timeout, Progress(context), grace=GRACE)
+        return _wait(operation, options.timeout, context)
     detail = text(operation, "detail")
     context.say(f"joining{': ' + detail if detail else ''}", "  next: muster wait")
     return Exit.OK
 
 
+def _wait(operation: Document, timeout: float | None, context: Context) -> Exit:
+    # After `pcs cluster destroy`, the phase stays `formed` until musterd has surveyed the node.
+    if text(operation, "state") == "running" and _read_phase(context) == "formed":
+        began = time.monotonic()
+        code = follow(operation, context, inf if timeout is None else timeout, context.client.join)
+        if code != Exit.OK:
+            return code
+        timeout = None if timeout is None else max(timeout - (time.monotonic() - began), 0.0)
+    return wait.until(context, "formed", timeout, Progress(context), grace=GRACE)
+
+
+def _read_phase(context: Context) -> str:
+    try:
+        return text(context.client.status(), "phase")
+    except ClientError:
+        return ""  # musterd may not have started
+
+
 def _contradicts_founding(asked: spec_file.Table, context: Context) -> bool:
     """Return True if the founders have decided on a spec that the options would change."""
+    if _read_phase(context) != "founding":
+        return False
     try:
-        if text(context.client.status(), "phase") != "founding":
-            return False
         decided = dict(part(context.client.config(), "spec"))
     except ClientError:
-        return False  # the file is also written for a musterd that has not started
+        return False
     if decided and spec_file.contradictions(decided, asked):
         return True
     # The file's list replaces the whole list of the user data, so being part of it is not enough.

@@ -44,6 +44,7 @@ def root(monkeypatch: pytest.MonkeyPatch) -> list[tuple[int, int]]:
 @pytest.fixture
 def accepting(musterd: Musterd) -> Musterd:
     musterd.raw["/v1/join"] = counted(ACCEPTED, "202 Accepted")
+    musterd.raw["/v1/operations/a1"] = counted(ACCEPTED | {"state": "done"})
     return musterd
 
 
@@ -240,6 +241,14 @@ def test_waiting_shows_progress_until_formed(accepting: Musterd, context: Contex
     accepting.status = asdict(formed())
     assert cli.main(["join", "--wait", "--timeout", "15"], context) == 0
     assert "formed: all 3 founders are online" in printed(context.out)
+
+
+def test_wait_does_not_trust_the_phase_while_the_join_is_running(accepting, context):
+    """After `pcs cluster destroy`, the phase stays `formed` until a survey has ended."""
+    accepting.status = asdict(formed())
+    accepting.raw["/v1/operations/a1"] = counted(ACCEPTED)
+    assert cli.main(["join", "--wait", "--timeout", "0.2"], context) == 3
+    assert "formed" not in printed(context.out)
 
 
 def test_waiting_ends_with_the_codes_of_wait(accepting: Musterd, context: Context) -> None:
