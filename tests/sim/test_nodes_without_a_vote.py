@@ -49,6 +49,17 @@ async def test_instances_beyond_the_members_join_as_remote_nodes(region: SimRegi
     assert all(Verb.START not in node.host.verbs for node in region.nodes[MEMBERS:])
 
 
+async def test_join_on_a_disconnected_remote_node_ends_despite_a_slow_survey(region):
+    remote = region.nodes[4]
+    remote.host.durations = {**remote.host.durations, Verb.SURVEY: 60.0}
+    others = [node.instance_id for node in region.nodes[:MEMBERS]]
+    own = remote.instance_id
+    region.faults.cut = {pair for other in others for pair in ((own, other), (other, own))}
+    asked = await remote.engine.join("uid 0")
+    region.faults.cut = set()
+    assert await region.until(lambda: remote.engine.operation(asked.id).state == "done", PATIENCE)
+
+
 async def test_a_fenced_remote_node_is_started_again(region: SimRegion) -> None:
     lost = region.nodes[4]
     region.fence(lost.instance_id)

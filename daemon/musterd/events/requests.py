@@ -12,6 +12,7 @@ from musterd.events.work import at_once, mended
 from musterd.lifecycle import follow_cluster, identity
 from musterd.lifecycle.discovery import READ_EVERY
 from musterd.operations import applied_spec
+from musterd.state.cluster_peers import is_remote
 from musterd.state.evolve import evolve
 from musterd.state.node_state import ApplyRequest, FenceTest, NodeState, Topic
 
@@ -40,7 +41,8 @@ class JoinAsked(Event):
         if state.removed:
             state = follow_cluster.leave_behind(state)
         is_unsurveyed = state.facts_stale or state.surveying
-        is_pending = state.formed and state.cluster is None and is_unsurveyed
+        is_member = state.formed and not is_remote(state)
+        is_pending = is_member and state.cluster is None and is_unsurveyed
         topics = {one for one in state.attempts if one != _INSTANCES or may_read_instances(state)}
         token = replace(state.token, doubted=True) if state.token is not None else None
         return evolve(
