@@ -53,6 +53,8 @@ jobs:
         run: |
           read -ra words <<< "$ARGUMENTS"
           .ci/run "${words[@]}"
+      - if: always() && inputs.arguments
+        run: make release-check STATUS=1 SAVE=1
       - if: always()
         uses: actions/upload-artifact@v4
         with:
@@ -62,4 +64,5 @@ jobs:
             build/ci
             build/lab-logs
             build/release-check
+            tools/muster_gate/checkpoint.jsonl
             tools/muster_gate/soak-passes.json

@@ -241,6 +241,17 @@ def test_b(): count("b")
     assert (gate()[0], calls()) == (0, ["a", "b"])
 
 
+def test_failure_outlasts_the_loss_of_its_commit(monkeypatch):
+    tests = 'def test_a(): count("a"); assert os.getcwd().endswith("/clone")'
+    commit(tests)
+    assert gate("--save")[0] == 1
+    commit(tests)
+    shallow = ["git", "clone", "-q", "--depth=1", Path.cwd().as_uri(), "build/clone"]
+    subprocess.run(shallow, check=True)
+    monkeypatch.chdir("build/clone")
+    assert (gate()[0], Path("build/calls").exists()) == (1, False)
+
+
 def test_checkpoint_is_merged_once_and_replaces_no_local_failure():
     commit("def test_a(): assert count('a') == 1")
     assert gate("--save")[0] == 0
