@@ -15,6 +15,8 @@ _DATABASE, _ADDRESSES = "postgresql", frozenset({"awsaddress", "balancer"})
 _POLICIES = frozenset({"", "stop", "demote", "suicide", "fence"})  # no-quorum-policy
 _MIN_MEMBERS = 3
 _PRIMITIVES = "configuration/resources//primitive"
+# No stop follows a probe that finds invalid parameters (2) or no program (5).
+_ENDED = frozenset({("stop", "0"), ("monitor", "7"), ("monitor", "2"), ("monitor", "5")})
 
 
 class Setup(NamedTuple):
@@ -103,6 +105,17 @@ def list_promoting(cib: Element, database: str) -> frozenset[str]:
     path = f"lrm/*/lrm_resource[@id='{database}']/*[@operation='promote'][@call-id='-1']"
     states = cib.iterfind("status/node_state")
     return frozenset(each.get("uname", "") for each in states if each.find(path) is not None)
+
+
+def is_left_active(state: Element, database: str) -> bool:
+    """Return True if a node counts as down, but its history has no end of the database's server.
+
+    A new DC sets `expected` to down for a lost node that it has not seen join (`join_make_offer`).
+    Pacemaker then fences that node only for its active resources.
+    """
+    histories = state.iterfind(f"lrm/*/lrm_resource[@id='{database}']")
+    is_active = any(_read_last_result(each) not in _ENDED for each in histories)
+    return is_active and state.get("expected") == "down"
 
 
 def _list_others(cib: Element) -> set[str]:

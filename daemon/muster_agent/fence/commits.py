@@ -106,17 +106,20 @@ class CommitFence:
     def _read_record(self) -> str:
         """Return the database's record; "" unless a failover waits for a fence that can use it."""
         cib = self._cib = self._tools.cib(local=True)
-        states = cib.iterfind("status/node_state[@expected='member']")
+        states = cib.iterfind("status/node_state")
         state = next((each for each in states if each.get("uname") == self._target), None)
         database = commit_fence.find_database(cib)
         if state is None or database is None or commit_fence.obstacles(cib):
+            return ""
+        name = database.get("id", "")
+        if state.get("expected") != "member" and not commit_fence.is_left_active(state, name):
             return ""
         held = cib.iterfind("configuration/nodes//nvpair[@name='maintenance']")
         if any(is_true(each.get("value", "")) for each in held):  # nothing would demote it
             return ""
         self._target_id = int(state.get("id", "0"))
         properties = cib_reader.pairs(cib, cib_reader.PROPERTIES)
-        return properties.get(REPLICATION + database.get("id", ""), "")
+        return properties.get(REPLICATION + name, "")
 
     def _ask(self, request: Request, peers: set[int]) -> bool:
         """Return True if this node and all of its peers confirm."""

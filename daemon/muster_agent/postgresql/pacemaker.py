@@ -126,28 +126,33 @@ class Pacemaker:
         except ValueError as invalid:
             raise StepError(f"cannot read the CIB: {invalid}") from None
         states = {each.get("id"): each for each in root.iterfind("status/node_state")}
-        members = {}
-        for node in root.iterfind("configuration/nodes/node"):
-            if node.get("type") != "remote":
-                state = states.get(node.get("id"), ElementTree.Element("node_state"))
-                members[node.get("uname", "")] = Member(
-                    node.get("id", ""),
-                    state.get("join") == "member",
-                    state.get("expected") == "member",
-                    cib_reader.pairs(node, "instance_attributes")
-                    | cib_reader.pairs(state, "transient_attributes/instance_attributes"),
-                    is_unknown=state.find(placeholder.path(state)) is not None,
-                )
-        own = members[self.node].attributes if self.node in members else {}
         clone = f"configuration/resources/clone/primitive[@id='{self.resource}']/.."
         meta = cib_reader.defaults(root)
         for owner in (clone, f"{clone}/primitive"):
             meta |= cib_reader.pairs(root, f"{owner}/meta_attributes")
-        is_held = (
+        is_unmanaged = (
             cib_reader.may_be_in_maintenance(root)
-            or any(is_true(each.get("maintenance", "")) for each in (own, meta))
+            or is_true(meta.get("maintenance", ""))
             or is_false(meta.get("is-managed", ""))
         )
+        members = {}
+        for node in root.iterfind("configuration/nodes/node"):
+            if node.get("type") != "remote":
+                state = states.get(node.get("id"), ElementTree.Element("node_state"))
+                attributes = cib_reader.pairs(node, "instance_attributes")
+                attributes |= cib_reader.pairs(state, "transient_attributes/instance_attributes")
+                # Nobody is fenced for an unmanaged server, so that wait would never end.
+                is_managed = not (is_unmanaged or is_true(attributes.get("maintenance", "")))
+                is_unfenced = is_managed and commit_fence.is_left_active(state, self.resource)
+                members[node.get("uname", "")] = Member(
+                    node.get("id", ""),
+                    state.get("join") == "member",
+                    state.get("expected") == "member" or is_unfenced,
+                    attributes,
+                    is_unknown=state.find(placeholder.path(state)) is not None,
+                )
+        own = members[self.node].attributes if self.node in members else {}
+        is_held = is_unmanaged or is_true(own.get("maintenance", ""))
         name = properties.get("cluster-name", "")
         edition = cib_reader.stored_edition(root)
         promoted = commit_fence.list_promoted(root, self.resource)

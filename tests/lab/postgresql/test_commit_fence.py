@@ -130,6 +130,23 @@ def test_refusal_outlasts_a_power_cut_within_reach_of_the_old_primary(db, old):
     old.stop_and_compare()
 
 
+def test_fence_ends_after_the_dc_has_lost_power_during_it(cluster, db, commits):
+    await_backup(db)
+    dc = cluster.dc()
+    if db.primary() == dc:
+        cluster.run(dc, f"muster move {db.name} {db.others(dc)[0].hostname}")
+        db.healthy()
+    old = OldPrimary(db, commits)
+    assert old.node != dc == cluster.dc()
+    sh(db, dc, "systemctl stop muster-supervisor")  # so that it confirms nothing before its loss
+    old.run(f"{CUT_COROSYNC}; {SUSPEND_PACEMAKER}")
+    db.until(lambda: db.lab.node(old.id).state == "stopping", "the fence has begun")
+    db.lab.kill(dc.instance_id)
+    db.lab.boot(dc.instance_id)
+    old.await_successor()
+    old.stop_and_compare()
+
+
 def test_stop_lands_after_the_old_primary_has_rejoined(db, old):
     old.run(CUT_COROSYNC)
     successor = old.await_successor()

@@ -24,6 +24,8 @@ RING = Membership(7, True, frozenset({"Quorate"}), {1: 1, 2: 1}, 1, 2, 2)
 WHOLE = replace(RING, ring=8, votes={1: 1, 2: 1, 3: 1})
 RECORD = """<crm_config><cluster_property_set id="record">
 <nvpair name="muster-replication-db" value="{}"/></cluster_property_set></crm_config>"""
+HISTORY = """<lrm><lrm_resources><lrm_resource id="db">
+<lrm_rsc_op call-id="9" operation="{}" rc-code="{}"/></lrm_resource></lrm_resources></lrm>"""
 
 
 class Members:
@@ -31,6 +33,7 @@ class Members:
 
     own_id, members, edition, expected = 1, frozenset({1, 2}), 6, "member"
     ring, next_ring, maintenance = RING, RING, "off"
+    last_result = None  # of the database on node 3
     own_status, sender, is_confirmed, tag, request = 0, 2, True, "", None
 
     def __call__(self, argv, **_):
@@ -39,7 +42,8 @@ class Members:
         cib = build(spec(self.edition))
         cib.find("configuration").append(XML(RECORD))
         cib.find(".//node").append(XML(f'<nvpair name="maintenance" value="{self.maintenance}"/>'))
-        state = f'<node_state id="3" uname="c" expected="{self.expected}"/>'
+        history = HISTORY.format(*self.last_result) if self.last_result else ""
+        state = f'<node_state id="3" uname="c" expected="{self.expected}">{history}</node_state>'
         cib.append(XML(f"<status>{state}</status>"))
         return RunResult(0, tostring(cib, encoding="unicode"), "")
 
@@ -74,6 +78,12 @@ def test_fence_ends_whether_ec2_hangs_or_fails(members):
     hang.set()
 
 
+@pytest.mark.parametrize("last_result", [("promote", 0), ("start", 0), ("monitor", 1)])
+def test_fence_ends_although_a_new_dc_has_marked_the_lost_node_as_down(members, last_result):
+    members.expected, members.last_result = "down", last_result
+    assert commits.CommitFence("c", members, members).race(fail)
+
+
 @pytest.mark.parametrize(
     ("change", "asks"),
     [
@@ -85,6 +95,7 @@ def test_fence_ends_whether_ec2_hangs_or_fails(members):
         ({"ring": WHOLE, "members": {1, 2, 3}}, False),
         ({"members": {1}}, False),
         ({"expected": "down"}, False),
+        ({"expected": "down", "last_result": ("stop", 0)}, False),
         ({"edition": 5}, False),
         ({"maintenance": "on"}, False),
     ],

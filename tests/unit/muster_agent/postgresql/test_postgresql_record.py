@@ -68,3 +68,38 @@ def test_absent_member_is_unheard_and_awaited_until_it_is_fenced(monkeypatch, ex
     monkeypatch.setattr(cluster, "membership", lambda: SimpleNamespace(quorate=True, votes={1: 1}))
     view = AGENT.read()
     assert (view.online, view.is_settled()) == ([], is_settled)
+
+
+@pytest.mark.parametrize(
+    ("action", "status", "held", "is_settled"),
+    [
+        ("start", 0, None, False),
+        ("monitor", 8, None, False),
+        ("stop", 1, None, False),
+        ("stop", 0, None, True),
+        ("monitor", 7, None, True),
+        ("monitor", 5, None, True),
+        ("start", 0, "node", True),
+        ("start", 0, "cluster", True),
+        ("start", 0, "resource", True),
+    ],
+)
+def test_lost_member_is_awaited_although_a_new_dc_has_marked_it_as_down(
+    monkeypatch, action, status, held, is_settled
+):
+    """No fence follows for a member that has left with an unmanaged server."""
+
+    def pair(owner, name, value):
+        return f'<nvpair name="{name}" value="{value}"/>' * (held == owner)
+
+    cib = f"""<cib><configuration><crm_config><cluster_property_set>
+    {pair("cluster", "maintenance-mode", "true")}</cluster_property_set></crm_config>
+    <nodes><node id="2" uname="b"><instance_attributes>{pair("node", "maintenance", "on")}
+    </instance_attributes></node></nodes><resources><clone><primitive id="db"/>
+    <meta_attributes>{pair("resource", "is-managed", "false")}</meta_attributes></clone></resources>
+    </configuration><status><node_state id="2" join="down" expected="down"><lrm><lrm_resources>
+    <lrm_resource id="db"><lrm_rsc_op call-id="9" operation="{action}" rc-code="{status}"/>
+    </lrm_resource></lrm_resources></lrm></node_state></status></cib>"""
+    monkeypatch.setattr(pacemaker.TOOLS, "_run", lambda *_, **__: RunResult(0, cib, ""))
+    monkeypatch.setattr(cluster, "membership", lambda: SimpleNamespace(quorate=True, votes={1: 1}))
+    assert AGENT.read().is_settled() == is_settled
