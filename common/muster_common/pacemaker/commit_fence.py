@@ -15,8 +15,9 @@ _DATABASE, _ADDRESSES = "postgresql", frozenset({"awsaddress", "balancer"})
 _POLICIES = frozenset({"", "stop", "demote", "suicide", "fence"})  # no-quorum-policy
 _MIN_MEMBERS = 3
 _PRIMITIVES = "configuration/resources//primitive"
-# No stop follows a probe that finds invalid parameters (2) or no program (5).
-_ENDED = frozenset({("stop", "0"), ("monitor", "7"), ("monitor", "2"), ("monitor", "5")})
+_RUNNING = frozenset(
+    {("start", "0"), ("promote", "0"), ("demote", "0"), ("monitor", "0"), ("monitor", "8")}
+)
 
 
 class Setup(NamedTuple):
@@ -108,14 +109,19 @@ def list_promoting(cib: Element, database: str) -> frozenset[str]:
 
 
 def is_left_active(state: Element, database: str) -> bool:
-    """Return True if a node counts as down, but its history has no end of the database's server.
+    """Return True if a node counts as down, but Pacemaker fences it for the database's server.
 
     A new DC sets `expected` to down for a lost node that it has not seen join (`join_make_offer`).
-    Pacemaker then fences that node only for its active resources.
+    Callers wait for that fence, so a history that may lead to none counts as inactive.
     """
-    histories = state.iterfind(f"lrm/*/lrm_resource[@id='{database}']")
-    is_active = any(_read_last_result(each) not in _ENDED for each in histories)
-    return is_active and state.get("expected") == "down"
+    if state.get("expected") != "down":
+        return False
+    # A recurring monitor's failure stops nothing.
+    entries = state.findall(f"lrm/*/lrm_resource[@id='{database}']/lrm_rsc_op[@interval='0']")
+    if pending := {each.get("operation") for each in entries if each.get("call-id") == "-1"}:
+        return pending <= {"start", "promote"}  # as in Pacemaker's `process_pending_action`
+    last = max(entries, key=lambda each: int(each.get("call-id", "0")), default=None)
+    return last is not None and (last.get("operation"), last.get("rc-code")) in _RUNNING
 
 
 def _list_others(cib: Element) -> set[str]:

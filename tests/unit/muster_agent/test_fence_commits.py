@@ -25,7 +25,8 @@ WHOLE = replace(RING, ring=8, votes={1: 1, 2: 1, 3: 1})
 RECORD = """<crm_config><cluster_property_set id="record">
 <nvpair name="muster-replication-db" value="{}"/></cluster_property_set></crm_config>"""
 HISTORY = """<lrm><lrm_resources><lrm_resource id="db">
-<lrm_rsc_op call-id="9" operation="{}" rc-code="{}"/></lrm_resource></lrm_resources></lrm>"""
+<lrm_rsc_op call-id="9" interval="0" operation="{}" rc-code="{}"/>
+</lrm_resource></lrm_resources></lrm>"""
 
 
 class Members:
@@ -78,7 +79,7 @@ def test_fence_ends_whether_ec2_hangs_or_fails(members):
     hang.set()
 
 
-@pytest.mark.parametrize("last_result", [("promote", 0), ("start", 0), ("monitor", 1)])
+@pytest.mark.parametrize("last_result", [("promote", 0), ("start", 0), ("monitor", 8)])
 def test_fence_ends_although_a_new_dc_has_marked_the_lost_node_as_down(members, last_result):
     members.expected, members.last_result = "down", last_result
     assert commits.CommitFence("c", members, members).race(fail)

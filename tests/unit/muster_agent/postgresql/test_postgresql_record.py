@@ -70,24 +70,40 @@ def test_absent_member_is_unheard_and_awaited_until_it_is_fenced(monkeypatch, ex
     assert (view.online, view.is_settled()) == ([], is_settled)
 
 
+def operation(action, status, call=9, interval=0):
+    return (
+        f'<lrm_rsc_op operation="{action}" rc-code="{status}" call-id="{call}"'
+        f' interval="{interval}"/>'
+    )
+
+
+def pending(action):
+    return operation(action, 193, call=-1)
+
+
 @pytest.mark.parametrize(
-    ("action", "status", "held", "is_settled"),
+    ("history", "held", "is_settled"),
     [
-        ("start", 0, None, False),
-        ("monitor", 8, None, False),
-        ("stop", 1, None, False),
-        ("stop", 0, None, True),
-        ("monitor", 7, None, True),
-        ("monitor", 5, None, True),
-        ("start", 0, "node", True),
-        ("start", 0, "cluster", True),
-        ("start", 0, "resource", True),
+        (operation("start", 0), None, False),
+        (operation("monitor", 8), None, False),
+        (operation("promote", 0) + operation("monitor", 7, 10, 2000), None, False),
+        (pending("promote"), None, False),
+        (operation("monitor", 0, 3) + operation("stop", 0), None, True),
+        (operation("monitor", 7), None, True),
+        (operation("monitor", 5), None, True),
+        (pending("demote"), None, True),
+        (pending("stop"), None, True),
+        (pending("monitor"), None, True),
+        ("", None, True),
+        (operation("start", 0), "node", True),
+        (operation("start", 0), "cluster", True),
+        (operation("start", 0), "resource", True),
     ],
 )
 def test_lost_member_is_awaited_although_a_new_dc_has_marked_it_as_down(
-    monkeypatch, action, status, held, is_settled
+    monkeypatch, history, held, is_settled
 ):
-    """No fence follows for a member that has left with an unmanaged server."""
+    """But only if Pacemaker will fence it: otherwise no standby would ever be promoted."""
 
     def pair(owner, name, value):
         return f'<nvpair name="{name}" value="{value}"/>' * (held == owner)
@@ -98,8 +114,8 @@ def test_lost_member_is_awaited_although_a_new_dc_has_marked_it_as_down(
     </instance_attributes></node></nodes><resources><clone><primitive id="db"/>
     <meta_attributes>{pair("resource", "is-managed", "false")}</meta_attributes></clone></resources>
     </configuration><status><node_state id="2" join="down" expected="down"><lrm><lrm_resources>
-    <lrm_resource id="db"><lrm_rsc_op call-id="9" operation="{action}" rc-code="{status}"/>
-    </lrm_resource></lrm_resources></lrm></node_state></status></cib>"""
+    <lrm_resource id="db">{history}</lrm_resource>
+    </lrm_resources></lrm></node_state></status></cib>"""
     monkeypatch.setattr(pacemaker.TOOLS, "_run", lambda *_, **__: RunResult(0, cib, ""))
     monkeypatch.setattr(cluster, "membership", lambda: SimpleNamespace(quorate=True, votes={1: 1}))
     assert AGENT.read().is_settled() == is_settled
