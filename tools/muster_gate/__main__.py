@@ -9,6 +9,7 @@ import signal
 import subprocess
 import sys
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
 from muster_gate import checkpoint, lanes, soak
@@ -76,13 +77,15 @@ def prepare(parts: list[Part]) -> None:
         lab.prepare(package=newest_package(CHECKOUT, lab.suite), extra=packages)
 
 
+def require_same_commit(folder: Path) -> None:
+    """Exit unless the files are still those to which the folder's results belong."""
+    if clean_commit() != folder.name:
+        sys.exit(f"Another commit was checked out meanwhile. Delete {folder}, and start again.")
+
+
 def run(parts: list[Part], folder: Path) -> None:
     """Run the parts until they end or a signal arrives."""
-
-    def check() -> None:
-        if clean_commit() != folder.name:
-            sys.exit(f"Another commit was checked out meanwhile. Delete {folder}, and start again.")
-
+    check = partial(require_same_commit, folder)
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         if number != signal.SIGHUP or signal.getsignal(number) != signal.SIG_IGN:  # nohup
             signal.signal(number, signal.default_int_handler)
@@ -122,6 +125,7 @@ def main() -> int:
     if not options.status:
         if any(part.remaining() for part in selected):
             run(selected, folder)
+            require_same_commit(folder)  # an interruption skips the last check
         soak.record(soaked)
     if options.save:
         checkpoint.save(list(parts.values()), folder, share)

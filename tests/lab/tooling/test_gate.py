@@ -16,6 +16,7 @@ from muster_gate.results import Entry, Part
 pytestmark = pytest.mark.long
 
 TOOLS = Path(__file__).parents[3] / "tools"
+AUTHOR = ("-c", "user.name=Test", "-c", "user.email=test@example.org")
 HEADER = """import os, pathlib, signal, time, types, pytest
 pytestmark = pytest.mark.long
 def count(name):
@@ -49,8 +50,7 @@ def commit(tests, ci="true"):
     Path(".ci/run").write_text(f"#!/bin/sh\n{ci}\n")
     Path(".ci/run").chmod(0o755)
     subprocess.run(["git", "add", "."], check=True)
-    author = ["-c", "user.name=Test", "-c", "user.email=test@example.org"]
-    subprocess.run(["git", *author, "commit", "-qm", "test"], check=True)
+    subprocess.run(["git", *AUTHOR, "commit", "-qm", "test"], check=True)
 
 
 def gate(*arguments):
@@ -250,6 +250,18 @@ def test_failure_outlasts_the_loss_of_its_commit(monkeypatch):
     subprocess.run(shallow, check=True)
     monkeypatch.chdir("build/clone")
     assert (gate()[0], Path("build/calls").exists()) == (1, False)
+
+
+def test_results_are_not_saved_for_files_that_were_committed_during_the_run():
+    commit(f"""
+def test_a(): pass
+def test_b():
+    pathlib.Path("other").write_text("")
+    os.system("git add other && git {" ".join(AUTHOR)} commit -qm other")
+    interrupt_once()
+""")
+    code, output = gate("--save")
+    assert (code, checkpoint.FILE.exists(), "Another commit" in output) == (1, False, True)
 
 
 def test_checkpoint_is_merged_once_and_replaces_no_local_failure():
