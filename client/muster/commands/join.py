@@ -114,7 +114,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
 
 def _wait(operation: Document, timeout: float | None, context: Context) -> Exit:
     # After `pcs cluster destroy`, the phase stays `formed` until musterd has surveyed the node.
-    if text(operation, "state") == "running" and _read_phase(context) == "formed":
+    if text(operation, "state") == "running" and _read_phase(context) in {"formed", ""}:
         began = time.monotonic()
         code = follow(operation, context, inf if timeout is None else timeout, context.client.join)
         if code != Exit.OK:

@@ -243,8 +243,13 @@ def test_waiting_shows_progress_until_formed(accepting: Musterd, context: Contex
     assert "formed: all 3 founders are online" in printed(context.out)
 
 
-def test_wait_does_not_trust_the_phase_while_the_join_is_running(accepting, context):
+@pytest.mark.parametrize("is_readable", [True, False])
+def test_wait_does_not_trust_the_phase_while_the_join_is_running(
+    accepting, context, monkeypatch, is_readable
+):
     """After `pcs cluster destroy`, the phase stays `formed` until a survey has ended."""
+    if not is_readable:
+        monkeypatch.setattr(join, "_read_phase", lambda _: "")
     accepting.status = asdict(formed())
     accepting.raw["/v1/operations/a1"] = counted(ACCEPTED)
     assert cli.main(["join", "--wait", "--timeout", "0.2"], context) == 3
