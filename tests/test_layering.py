@@ -38,7 +38,7 @@ LAYERS = {
         replicas tcp_probe
         pacemaker
         pacemaker.live
-        safety pacemaker.pcs_patch records
+        safety pacemaker.pcs_patch pacemaker.status_writes records
     """,
     "muster_spec": """
         shapes

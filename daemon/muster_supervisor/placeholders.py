@@ -6,16 +6,19 @@ has joined, counts as cleanly stopped unless its history has an active resource 
 placeholder is such a history. Pacemaker itself deletes it, at the member's join or after its fence.
 """
 
-from collections.abc import Iterable, Mapping
-from xml.etree.ElementTree import Element, SubElement
+from collections.abc import Iterable
+from xml.etree.ElementTree import Element
 
 from muster_common.pacemaker import cib_reader, live, placeholder
-from muster_common.pacemaker.placeholder import PLACEHOLDER
+from muster_common.pacemaker.status_writes import (
+    make_history,
+    make_placeholder,
+    make_state,
+    merge_if,
+)
 from muster_common.pacemaker.values import is_false, is_true
 from muster_common.safety import activity
 
-_AGENT = {"class": "ocf", "provider": "pacemaker", "type": "Dummy"}
-_TRANSITION = "0:0:0:00000000-0000-0000-0000-000000000000"  # its third number is the expected code
 _BATCH = 100  # histories in one argument, which Linux limits to 128 KiB
 _FENCING = ("stonith-enabled", "fencing-enabled", "startup-fencing")
 _STOP_ORPHANS = ("stop-orphan-resources", "stop-removed-resources")
@@ -36,16 +39,16 @@ def next_write(cib: Element, *, has_crashed: bool) -> live.Command | None:
     members = [e for e in cib.iterfind("configuration/nodes/node") if e.get("type") != "remote"]
     if unknown := [node for node in members if _is_unknown(cib, node)]:
         tests = (f"not({_state(node)}[lrm or @expected='down'])" for node in unknown)
-        return _write(" and ".join(tests), (_entry(one, [_placeholder(one)]) for one in unknown))
+        return merge_if(" and ".join(tests), map(make_placeholder, unknown))
     # Pacemaker starts nothing beside a pending member, but it does promote a running replica.
     # muster's own agent waits for its primary. For others, a member that is late is fenced.
     may_promote = has_crashed and any(one.get("provider") != "muster" for one in _promotable(cib))
     for node in (each for each in members if _is_waiting(cib, each)):
         test = f"{_state(node)}[not(@join='member')]/{placeholder.path(node)}"
         if missing := _missing_resources(cib, node):
-            return _write(test, [_entry(node, missing[:_BATCH])])
+            return merge_if(test, [make_state(node, missing[:_BATCH])])
         if may_promote and cib.find(f"status/{_state(node)}[@expected]") is None:
-            return _write(test, [Element("node_state", id=node.get("id", ""), expected="member")])
+            return merge_if(test, [Element("node_state", id=node.get("id", ""), expected="member")])
     return None
 
 
@@ -86,7 +89,7 @@ def _missing_resources(cib: Element, node: Element) -> list[Element]:
     promotable = _promotable(cib)
     recorded = {each.get("id") for each in cib.iterfind(f"status/{_state(node)}//lrm_resource")}
     return [
-        _history(each.attrib, "promote" if each in promotable else "start")
+        make_history(each.attrib, "promote" if each in promotable else "start")
         for each in _primitives(cib)
         if each.get("id") not in recorded
     ]
@@ -114,33 +117,3 @@ def _is_any_off(cib: Element, names: Iterable[str]) -> bool:
 
 def _state(node: Element) -> str:
     return f"node_state[@id='{node.get('id')}']"
-
-
-def _placeholder(node: Element) -> Element:
-    return _history({"id": f"{PLACEHOLDER}{node.get('id')}", **_AGENT}, "start")
-
-
-def _history(resource: Mapping[str, str], action: str) -> Element:
-    name = resource["id"]
-    agent = {key: resource[key] for key in _AGENT if key in resource}
-    history = Element("lrm_resource", agent, id=name)
-    result = {
-        **dict.fromkeys(("call-id", "rc-code", "op-status", "interval"), "0"),
-        "transition-key": _TRANSITION,
-        "transition-magic": f"0:0;{_TRANSITION}",
-        "operation_key": f"{name}_{action}_0",
-    }
-    SubElement(history, "lrm_rsc_op", result, id=f"{name}_last_0", operation=action)
-    return history
-
-
-def _entry(node: Element, histories: list[Element]) -> Element:
-    state = Element("node_state", id=node.get("id", ""), uname=node.get("uname", ""))
-    SubElement(SubElement(state, "lrm", id=node.get("id", "")), "lrm_resources").extend(histories)
-    return state
-
-
-def _write(test: str, entries: Iterable[Element]) -> live.Command:
-    status = Element("status")
-    status.extend(list(entries))
-    return live.modify_at(f"/cib/status[{test}]", status)

@@ -9,7 +9,6 @@ from muster_common.corosync import quorumtool
 from muster_common.host.systemd import COROSYNC, PACEMAKER
 from muster_common.model.supervision import Fault
 from muster_common.pacemaker import cib_reader, commit_fence, crm_mon, fallback
-from muster_common.pacemaker.values import is_true
 from muster_common.safety import activity
 from muster_supervisor import successor
 from muster_supervisor.observation import Options, Placement, Ring, Signal
@@ -149,11 +148,7 @@ def options(cib: Element | None, *, recent: bool) -> Options:
     if cib is None:
         return Options(maintenance=True, fencing=False, recent=recent)
     maintenance = bool(activity.maintenance(cib))
-    fencing = all(
-        is_true(value)
-        for name in ("stonith-enabled", "fencing-enabled")
-        for value in cib_reader.possible_values(cib, cib_reader.PROPERTIES, name)
-    )
+    fencing = cib_reader.has_fencing(cib)
     fabric = any(
         device.get("type") in _FABRIC_AGENTS
         or device.find(".//nvpair[@name='provides'][@value='unfencing']") is not None

@@ -2,6 +2,7 @@
 
 import pytest
 
+from muster_agent import ocf
 from muster_agent.postgresql.pacemaker import NEVER, View
 from muster_sim.postgresql.scene import Scene
 
@@ -23,3 +24,20 @@ def test_standbys_give_up_their_scores_until_the_primary_joins_or_is_lost(monkey
             assert scene.record.primary == "a"
 
     Scene().play(script)
+
+
+def test_no_standby_is_promoted_beside_a_primary_that_was_lost_during_its_demotion():
+    """Pacemaker expects that node to leave, and takes a pending demotion for an inactive server."""
+
+    def script(scene):
+        scene.halt()
+        seat = scene.cluster.seats["a"]
+        seat.is_lost, seat.is_expected, seat.pending = True, False, "demote"
+        seat.minority, scene.a.is_hung = scene.cluster.cib.copy(), True
+        scene.cluster.ring += 1
+        scene.cluster._touch()
+        scene.kernel.sleep(1)
+        assert scene.act("b", "promote") == ocf.ERR_GENERIC
+        assert (scene.record.primary, seat.is_expected) == ("a", True)
+
+    Scene(edition=6).play(script)

@@ -68,6 +68,12 @@ def may_be_in_maintenance(root: Element) -> bool:
     return any(map(is_true, possible_values(root, PROPERTIES, "maintenance-mode")))
 
 
+def has_fencing(root: Element) -> bool:
+    """Return True if fencing is enabled, whatever any rule says."""
+    names = ("stonith-enabled", "fencing-enabled")
+    return all(is_true(each) for name in names for each in possible_values(root, PROPERTIES, name))
+
+
 def properties(root: Element) -> dict[str, str]:
     """Return the cluster properties, without the state that agents keep beside them."""
     from muster_common.pacemaker import runtime  # lazy import: agents do not need it

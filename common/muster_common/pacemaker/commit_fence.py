@@ -108,20 +108,44 @@ def list_promoting(cib: Element, database: str) -> frozenset[str]:
     return frozenset(each.get("uname", "") for each in states if each.find(path) is not None)
 
 
-def is_left_active(state: Element, database: str) -> bool:
+def is_left_active(state: Element, database: str, *, may_expire: bool = False) -> bool:
     """Return True if a node counts as down, but Pacemaker fences it for the database's server.
 
     A new DC sets `expected` to down for a lost node that it has not seen join (`join_make_offer`).
     Callers wait for that fence, so a history that may lead to none counts as inactive.
+    `may_expire` says that there is a `failure-timeout`, which also expires pending actions.
     """
     if state.get("expected") != "down":
         return False
+    pending, last = _read_actions(state, database)
+    if pending:  # as in Pacemaker's `process_pending_action`
+        return pending <= {"start", "promote"} and not may_expire
+    return last in _RUNNING
+
+
+def is_left_changing_role(state: Element, database: str) -> bool:
+    """Return True if a node counts as down, but its last change of role has not succeeded.
+
+    A request to shut down sets `expected` to down too. Pacemaker then takes a pending demotion,
+    or a failure that has expired, for an inactive server, and promotes another without a fence.
+    """
+    if state.get("expected") != "down" or state.get("join") == "member":
+        return False
+    pending, (action, status) = _read_actions(state, database)
+    has_failed = action in {"promote", "demote", "stop"} and status != "0"
+    return has_failed or not pending.isdisjoint({"promote", "demote"})
+
+
+def _read_actions(state: Element, database: str) -> tuple[set[str], tuple[str, str]]:
+    """Return the pending actions, and the last finished one with its exit status."""
     # A recurring monitor's failure stops nothing.
     entries = state.findall(f"lrm/*/lrm_resource[@id='{database}']/lrm_rsc_op[@interval='0']")
-    if pending := {each.get("operation") for each in entries if each.get("call-id") == "-1"}:
-        return pending <= {"start", "promote"}  # as in Pacemaker's `process_pending_action`
-    last = max(entries, key=lambda each: int(each.get("call-id", "0")), default=None)
-    return last is not None and (last.get("operation"), last.get("rc-code")) in _RUNNING
+    results = [
+        (int(each.get("call-id", "0")), each.get("operation", ""), each.get("rc-code", ""))
+        for each in entries
+    ]
+    _, action, status = max((each for each in results if each[0] >= 0), default=(0, "", ""))
+    return {name for call, name, _ in results if call < 0}, (action, status)
 
 
 def _list_others(cib: Element) -> set[str]:

@@ -231,6 +231,9 @@ def _ask_by_newest_record(
             raise
         if (record := view.record) is None:
             raise StepError("the cluster has no record of the database")
+        if (former := view.members.get(record.primary)) and former.needs_fence:
+            pacemaker.request_fence(view, record.primary)
+            raise StepError(f"{record.primary} was lost during a change of role, and is not fenced")
         if (asked := _ask_holders(server, view, record)) is None:
             raise StepError("another node runs as a primary")
         queried, astray, following = asked

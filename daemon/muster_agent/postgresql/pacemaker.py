@@ -14,6 +14,7 @@ from muster_common.host.runner import ENVIRONMENT, RunResult
 from muster_common.messages.message import Message
 from muster_common.pacemaker import attributes, cib_reader, commit_fence, live, placeholder
 from muster_common.pacemaker.attributes import REPORT_PREFIX, SCORE_PREFIX
+from muster_common.pacemaker.status_writes import make_placeholder, merge_if
 from muster_common.pacemaker.values import is_false, is_true
 from muster_common.records import writes
 from muster_common.records.keeper import Keeper
@@ -44,7 +45,8 @@ class Member:
     is_online: bool
     is_expected: bool  # it has neither left in order nor been fenced
     attributes: Mapping[str, str]
-    is_unknown: bool = False  # it has neither joined nor been fenced since Pacemaker's restart
+    is_unknown: bool = False  # it has a placeholder, until it joins or is fenced
+    needs_fence: bool = False  # it was lost during a change of role, and may not get one
 
 
 @dataclass(frozen=True)
@@ -135,6 +137,8 @@ class Pacemaker:
             or is_true(meta.get("maintenance", ""))
             or is_false(meta.get("is-managed", ""))
         )
+        may_expire = meta.get("failure-timeout", "0") != "0"
+        has_fencing = cib_reader.has_fencing(root)
         members = {}
         for node in root.iterfind("configuration/nodes/node"):
             if node.get("type") != "remote":
@@ -143,13 +147,17 @@ class Pacemaker:
                 attributes |= cib_reader.pairs(state, "transient_attributes/instance_attributes")
                 # Nobody is fenced for an unmanaged server, so that wait would never end.
                 is_managed = not (is_unmanaged or is_true(attributes.get("maintenance", "")))
-                is_unfenced = is_managed and commit_fence.is_left_active(state, self.resource)
+                is_unfenced = is_managed and commit_fence.is_left_active(
+                    state, self.resource, may_expire=may_expire
+                )
+                is_changing = commit_fence.is_left_changing_role(state, self.resource)
                 members[node.get("uname", "")] = Member(
                     node.get("id", ""),
                     state.get("join") == "member",
                     state.get("expected") == "member" or is_unfenced,
                     attributes,
                     is_unknown=state.find(placeholder.path(state)) is not None,
+                    needs_fence=has_fencing and is_changing,
                 )
         own = members[self.node].attributes if self.node in members else {}
         is_held = is_unmanaged or is_true(own.get("maintenance", ""))
@@ -209,6 +217,13 @@ class Pacemaker:
         name = SCORE + self.resource
         if view is None or view.members[node].attributes.get(name) != score:
             TOOLS.run(live.set_attribute(node, name, score))
+
+    def request_fence(self, view: View, name: str) -> None:
+        """Give a lost member a placeholder, unless it has joined or was fenced since the view."""
+        node = ElementTree.Element("node", id=view.members[name].node_id, uname=name)
+        state = f"node_state[@id='{node.get('id')}'][not(@join='member')]"
+        test = f"{state}//lrm_resource[@id='{self.resource}']"
+        TOOLS.run(merge_if(test, [make_placeholder(node)]))
 
     def write(self, record: Record) -> None:
         """Replace the record. Only the promoted instance may, which Pacemaker keeps unique."""

@@ -8,7 +8,7 @@ from tests.lab.postgresql.test_total_loss import await_backup
 
 from kinds.databases import POSTGRESQL_IN_CI
 from muster_common.messages.fallback import MEMBER_CANNOT_COMMIT
-from postgresql import DIRECTORY, Database, journal, sh
+from postgresql import DIRECTORY, RESOURCE, Database, journal, sh
 
 pytestmark = [
     *(pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(900)),
@@ -17,6 +17,7 @@ pytestmark = [
 
 CUT_COROSYNC = "iptables -A INPUT -p udp --dport 5405 -j DROP"
 SUSPEND_PACEMAKER = "kill -STOP $(pidof pacemakerd pacemaker-execd pacemaker-controld)"
+AGENT = "/usr/lib/ocf/resource.d/muster/postgresql"
 NOW = "extract(epoch from clock_timestamp())"
 LOCAL_CLIENTS = {
     "rows": f"insert into committed values (-1e6 * {NOW}) returning n",
@@ -134,7 +135,7 @@ def test_fence_ends_after_the_dc_has_lost_power_during_it(cluster, db, commits):
     await_backup(db)
     dc = cluster.dc()
     if db.primary() == dc:
-        cluster.run(dc, f"muster move {db.name} {db.others(dc)[0].hostname}")
+        cluster.run(dc, f"muster move {RESOURCE} {db.others(dc)[0].hostname}")
         db.healthy()
     old = OldPrimary(db, commits)
     assert old.node != dc == cluster.dc()
@@ -144,6 +145,34 @@ def test_fence_ends_after_the_dc_has_lost_power_during_it(cluster, db, commits):
     db.lab.kill(dc.instance_id)
     db.lab.boot(dc.instance_id)
     old.await_successor()
+    old.stop_and_compare()
+
+
+def test_primary_that_shuts_down_and_is_lost_during_a_switchover_is_fenced(db, old):
+    witness = old.survivors.nodes[0]
+
+    def await_entry(path, what):
+        db.until(lambda: sh(db, witness, f"cibadmin -Q --xpath '{path}'", check=False), what)
+
+    # Pacemaker would fence the node for any other resource there.
+    device = f"crm_resource --resource fence-{db.name} --node {old.node.hostname}"
+    old.run(f"{device} --ban && crm_resource --wait && {device} --clear")
+    old.run(
+        f"sed '2i [ $1 = demote ] && sleep 100' {AGENT} >/var/tmp/agent; chmod +x /var/tmp/agent;"
+        f" mount --bind /var/tmp/agent {AGENT}"
+    )
+    sh(db, witness, f"systemd-run --collect muster move {RESOURCE} {witness.hostname}")
+    await_entry('//lrm_rsc_op[@operation="demote"][@call-id="-1"]', "the demotion is pending")
+    old.run("systemctl stop --no-block pacemaker")
+    await_entry('//nvpair[@name="shutdown"][@value>0]', "the node has asked to shut down")
+    old.run(f"systemctl stop muster-supervisor; {CUT_COROSYNC}; {SUSPEND_PACEMAKER}")
+
+    def is_fence_begun():
+        assert old.survivors.promoted() is None
+        return db.lab.node(old.id).state == "stopping"
+
+    db.until(is_fence_begun, "the fence has begun")
+    assert old.is_serving()
     old.stop_and_compare()
 
 

@@ -113,6 +113,11 @@ class SimPacemaker(Pacemaker):
     def predict_successor(self):
         return getcurrent().node.world.cluster.choose(without=self.node) or ""
 
+    def request_fence(self, _view, name):
+        cluster = getcurrent().node.world.cluster
+        cluster.seats[name].is_expected = True
+        cluster._touch()
+
     def publish(self, name, value):
         getcurrent().node.world.cluster.publish(name + self.resource, value)
 
@@ -269,7 +274,10 @@ class SimCluster:
         for name, seat in self.seats.items():
             values = dict(cib.transient.get(name, ()))
             values |= {f"{SCORE}db": cib.scores[name]} if name in cib.scores else {}
-            members[name] = Member(name, name in online, seat.is_expected, values)
+            needs_fence = seat.is_lost and not seat.is_expected and seat.pending == "demote"
+            members[name] = Member(
+                name, name in online, seat.is_expected, values, needs_fence=needs_fence
+            )
         copies = Snapshot(
             [cib.revision] if cib.revision != Revision(NAME) else [],
             {name: members[name].attributes for name in online},

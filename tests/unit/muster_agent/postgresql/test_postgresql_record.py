@@ -119,3 +119,48 @@ def test_lost_member_is_awaited_although_a_new_dc_has_marked_it_as_down(
     monkeypatch.setattr(pacemaker.TOOLS, "_run", lambda *_, **__: RunResult(0, cib, ""))
     monkeypatch.setattr(cluster, "membership", lambda: SimpleNamespace(quorate=True, votes={1: 1}))
     assert AGENT.read().is_settled() == is_settled
+
+
+def read_lost(monkeypatch, history, state='join="down" expected="down"', options=""):
+    cib = f"""<cib><configuration>{options}<nodes><node id="2" uname="b"/></nodes></configuration>
+    <status><node_state id="2" {state}><lrm><lrm_resources><lrm_resource id="db">{history}
+    </lrm_resource></lrm_resources></lrm></node_state></status></cib>"""
+    monkeypatch.setattr(pacemaker.TOOLS, "_run", lambda *_, **__: RunResult(0, cib, ""))
+    return AGENT.read().members["b"]
+
+
+@pytest.mark.parametrize(
+    ("history", "needs_fence"),
+    [
+        (pending("demote"), True),
+        (pending("promote"), True),
+        (operation("demote", 1), True),
+        (operation("demote", 1) + pending("stop"), True),
+        (operation("stop", 1), True),
+        (operation("demote", 0), False),
+        (pending("stop"), False),
+        (operation("promote", 1, 3) + operation("stop", 0), False),
+        (operation("monitor", 7), False),
+        ("", False),
+    ],
+)
+def test_member_that_has_left_needs_a_fence_unless_its_change_of_role_succeeded(
+    monkeypatch, history, needs_fence
+):
+    assert read_lost(monkeypatch, history).needs_fence == needs_fence
+
+
+def test_no_fence_is_requested_for_a_joined_member_or_without_fencing(monkeypatch):
+    history, joined = pending("demote"), 'join="member" expected="down"'
+    assert not read_lost(monkeypatch, history, joined).needs_fence
+    off = """<crm_config><cluster_property_set><nvpair name="stonith-enabled" value="false"/>
+    </cluster_property_set></crm_config>"""
+    assert not read_lost(monkeypatch, history, options=off).needs_fence
+
+
+@pytest.mark.parametrize(("timeout", "is_awaited"), [("0", True), ("150s", False)])
+def test_pending_start_is_not_awaited_if_it_can_expire(monkeypatch, timeout, is_awaited):
+    """Pacemaker would drop the fence, and the wait would never end."""
+    options = f"""<rsc_defaults><meta_attributes><nvpair name="failure-timeout" value="{timeout}"/>
+    </meta_attributes></rsc_defaults>"""
+    assert read_lost(monkeypatch, pending("start"), options=options).is_expected == is_awaited
