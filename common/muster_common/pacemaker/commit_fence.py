@@ -143,6 +143,8 @@ def _read_actions(state: Element, database: str) -> tuple[set[str], tuple[str, s
     results = [
         (int(each.get("call-id", "0")), each.get("operation", ""), each.get("rc-code", ""))
         for each in entries
+        # The DC records its own timeout without a call id, and no later result replaces this copy.
+        if (each.get("id"), each.get("call-id")) != (f"{database}_last_failure_0", "-1")
     ]
     _, action, status = max((each for each in results if each[0] >= 0), default=(0, "", ""))
     return {name for call, name, _ in results if call < 0}, (action, status)

@@ -9,6 +9,7 @@ from muster_agent import cluster
 from muster_agent.postgresql import programs
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rules import Record
+from muster_common import durations
 from muster_common.host.paths import Paths
 from muster_common.host.runner import ENVIRONMENT, RunResult
 from muster_common.messages.message import Message
@@ -137,7 +138,7 @@ class Pacemaker:
             or is_true(meta.get("maintenance", ""))
             or is_false(meta.get("is-managed", ""))
         )
-        may_expire = meta.get("failure-timeout", "0") != "0"
+        may_expire = durations.milliseconds(meta.get("failure-timeout", "0")) != 0
         has_fencing = cib_reader.has_fencing(root)
         members = {}
         for node in root.iterfind("configuration/nodes/node"):

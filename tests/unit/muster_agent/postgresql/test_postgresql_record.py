@@ -150,6 +150,14 @@ def test_member_that_has_left_needs_a_fence_unless_its_change_of_role_succeeded(
     assert read_lost(monkeypatch, history).needs_fence == needs_fence
 
 
+@pytest.mark.parametrize("action", ["promote", "demote"])
+def test_timeout_that_the_dc_has_recorded_does_not_outlast_a_stop(monkeypatch, action):
+    """It has the call id of a pending action."""
+    timeout = operation(action, 1, call=-1).replace("/>", ' id="db_last_failure_0"/>')
+    member = read_lost(monkeypatch, timeout + operation("stop", 0))
+    assert (member.needs_fence, member.is_expected) == (False, False)
+
+
 def test_no_fence_is_requested_for_a_joined_member_or_without_fencing(monkeypatch):
     history, joined = pending("demote"), 'join="member" expected="down"'
     assert not read_lost(monkeypatch, history, joined).needs_fence
@@ -158,7 +166,7 @@ def test_no_fence_is_requested_for_a_joined_member_or_without_fencing(monkeypatc
     assert not read_lost(monkeypatch, history, options=off).needs_fence
 
 
-@pytest.mark.parametrize(("timeout", "is_awaited"), [("0", True), ("150s", False)])
+@pytest.mark.parametrize(("timeout", "is_awaited"), [("0", True), ("0s", True), ("150s", False)])
 def test_pending_start_is_not_awaited_if_it_can_expire(monkeypatch, timeout, is_awaited):
     """Pacemaker would drop the fence, and the wait would never end."""
     options = f"""<rsc_defaults><meta_attributes><nvpair name="failure-timeout" value="{timeout}"/>
