@@ -33,6 +33,7 @@ class Job:
 
     def __init__(self, part: Part, lane: str, lock: int) -> None:
         self.part, self._began = part, time.monotonic()
+        self._kept: bytes | None = None  # the results at the time of an interruption
         self._lab = os.environ.get("MUSTER_LAB", "rc") + lane
         self._remove_labs()
         todo = part.remaining()
@@ -58,12 +59,21 @@ class Job:
         with suppress(ProcessLookupError):
             os.killpg(self.process.pid, number)
 
-    def finish(self, *, interrupted: bool = False) -> None:
+    def interrupt(self) -> None:
+        """Ask it to end. Later results do not count: the signal itself can fail a test."""
+        file = self.part.file("jsonl")
+        self._kept = file.read_bytes() if file.exists() else b""
+        self.send(signal.SIGINT)
+
+    def finish(self) -> None:
         """Wait for its end, record that, and remove what it has left."""
         with suppress(subprocess.TimeoutExpired):
             self.process.wait(GRACE)
         self.send(signal.SIGKILL)
         part, code = self.part, self.process.wait()
+        interrupted = self._kept is not None
+        if self._kept is not None:
+            part.file("jsonl").write_bytes(self._kept)
         is_explained = code == 0 or (code == 1 and FAILED in part.outcomes().values())
         is_complete = is_explained and (part.command or not part.remaining())
         outcome = NOT_RUN if interrupted else PASSED if is_complete else FAILED
@@ -99,9 +109,9 @@ def run(parts: list[Part], lock: int, check: Callable[[], object]) -> None:
             time.sleep(0.1)
     finally:
         for job in jobs.values():
-            job.send(signal.SIGINT)
+            job.interrupt()
         for job in jobs.values():
-            job.finish(interrupted=True)
+            job.finish()
 
 
 def _say(text: str) -> None:

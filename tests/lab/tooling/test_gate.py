@@ -77,6 +77,16 @@ def test_c(): assert False
     assert "a known fault" in output.partition("Expected failures:")[2]
 
 
+def test_failure_that_the_interruption_causes_is_not_recorded():
+    commit("""
+def test_a():
+    try: interrupt_once()
+    except KeyboardInterrupt: assert False, "a command has ended with 130"
+""")
+    assert gate()[0] == 1
+    assert (gate()[0], calls()) == (0, ["interrupt", "interrupt"])
+
+
 def test_failure_is_written_at_once_and_outlasts_a_repeat_but_not_a_commit():
     commit("""
 @pytest.fixture(scope="module")
