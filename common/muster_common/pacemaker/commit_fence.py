@@ -140,11 +140,13 @@ def _read_actions(state: Element, database: str) -> tuple[set[str], tuple[str, s
     """Return the pending actions, and the last finished one with its exit status."""
     # A recurring monitor's failure stops nothing.
     entries = state.findall(f"lrm/*/lrm_resource[@id='{database}']/lrm_rsc_op[@interval='0']")
+    # The DC records its own timeout without a call id, and no later result replaces this copy.
+    waiting = [each for each in entries if each.get("call-id") == "-1"]
+    if [each.get("id") for each in waiting] == [f"{database}_last_failure_0"]:
+        entries.remove(waiting[0])
     results = [
         (int(each.get("call-id", "0")), each.get("operation", ""), each.get("rc-code", ""))
         for each in entries
-        # The DC records its own timeout without a call id, and no later result replaces this copy.
-        if (each.get("id"), each.get("call-id")) != (f"{database}_last_failure_0", "-1")
     ]
     _, action, status = max((each for each in results if each[0] >= 0), default=(0, "", ""))
     return {name for call, name, _ in results if call < 0}, (action, status)

@@ -158,6 +158,12 @@ def test_timeout_that_the_dc_has_recorded_does_not_outlast_a_stop(monkeypatch, a
     assert (member.needs_fence, member.is_expected) == (False, False)
 
 
+@pytest.mark.parametrize("action", ["promote", "demote"])
+def test_timeout_that_the_dc_has_recorded_counts_while_the_stop_is_pending(monkeypatch, action):
+    timeout = operation(action, 1, call=-1).replace("/>", ' id="db_last_failure_0"/>')
+    assert read_lost(monkeypatch, timeout + pending("stop")).needs_fence
+
+
 def test_no_fence_is_requested_for_a_joined_member_or_without_fencing(monkeypatch):
     history, joined = pending("demote"), 'join="member" expected="down"'
     assert not read_lost(monkeypatch, history, joined).needs_fence
