@@ -1,6 +1,7 @@
 """The options of ocf:muster:postgresql. The agent and the validation of the spec share this."""
 
 import re
+import zlib
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from ipaddress import ip_network
@@ -47,6 +48,11 @@ class Options:
 
 
 NAMES = tuple(Options.__dataclass_fields__)
+
+
+def digest(given: Mapping[str, str]) -> str:
+    """Return a short name for the options as text. Every monitor would pay for hashlib's import."""
+    return f"{zlib.crc32(ascii([given.get(name, '') for name in NAMES]).encode()):08x}"
 
 
 def default_directory(resource: str) -> str:

@@ -71,6 +71,7 @@ DRILL            private       client             client                        
 DRILL_DATA       private       client             supervisor                    after the reply
 DRILL_REPLY      private       supervisor         client                        after the drill
 DRILL_STOP       private       client             client
+OPTIONS_READ     private       database           helper
 STORE_REPLY      private       data agent         helper
 """
 
@@ -232,6 +233,10 @@ UNIT_NOTICES = "muster-units"
 
 SETTINGS_STAGE = "muster-settings-"
 """With a database's id: the transient node attribute with its settings' fingerprint and stage."""
+
+OPTIONS_READ = "muster-options-"
+"""With a database's id: the private attribute with the digest of the options that its agent has
+read and reported on."""
 
 SETTINGS_CONSENT = "muster-allow-pause-"
 """With a database's id: the transient node attribute with the fingerprint of the settings for

@@ -17,7 +17,7 @@ from muster_agent.postgresql.rules import LAG_STEPS, MAX_LAG
 from muster_agent.postgresql.server import SOCKETS, Server, read_key_version
 from muster_common.errors import AgentError
 from muster_common.messages import postgresql as messages
-from muster_common.postgresql_options import OptionError
+from muster_common.postgresql_options import OptionError, digest
 
 # The role, and a text that changes when a job has something to do.
 _MONITOR = f"""SELECT pg_is_in_recovery(), CASE WHEN pg_is_in_recovery()
@@ -245,8 +245,10 @@ class Instance:
         server = self._server
         if task is Task.APPLY_SETTINGS:
             from muster_agent.postgresql.tuning import Tuning
+            from muster_common.pacemaker.attributes import OPTIONS_READ
 
             pause = Tuning(server, self._given, self._invalid).run()
+            server.pacemaker.publish(OPTIONS_READ, digest(self._given))
         elif task is Task.KEEP_WAL:
             from muster_agent.postgresql import upkeep
 

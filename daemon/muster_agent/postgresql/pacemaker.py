@@ -205,7 +205,8 @@ class Pacemaker:
 
     def publish(self, name: str, value: str | None) -> None:
         """Set one of the resource's transient attributes on this node; None deletes it."""
-        TOOLS.run(live.publish(name + self.resource, value))
+        is_private = name == attributes.OPTIONS_READ  # its change must not abort a reload
+        TOOLS.run(live.publish(name + self.resource, value, private=is_private))
 
     def note(self, view: View | None, topic: str, value: str | None) -> None:
         """Publish a `report` beside `REPLICA`, unless the view has it already; None deletes it."""

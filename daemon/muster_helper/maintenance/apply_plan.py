@@ -29,7 +29,7 @@ from muster_helper.checks import data, preconditions
 from muster_helper.checks.guards import own_spec, refuse
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import agent_swap, offline, pcs_tokens
-from muster_helper.maintenance import grow_disks, prediction
+from muster_helper.maintenance import database_handover, grow_disks, prediction
 from muster_helper.maintenance.diff_config import compared
 from muster_helper.system.node import Host
 from muster_spec.protocol.helper_protocol import ApplyParams, Done
@@ -108,10 +108,14 @@ def _apply(found: Snapshot, params: ApplyParams) -> Done:
                 _run(deaf, command, after)
     else:  # after a restart, the caller may be gone
         host.say("checking the result")
-    again = compared(found.again(), params.compare)[0].commands if commands else ()
+    result = found.again()
+    again = compared(result, params.compare)[0].commands if commands else ()
     # EC2 has confirmed the volumes, but this process keeps its first answer about them.
     if left := [command for command in again if command.program != grow_disks.PROGRAM]:
         raise HelperError(PLAN_INCOMPLETE(why="; ".join(each.why for each in left)), refused=False)
+    if commands and not while_stopped:
+        with suppress(HelperError):  # the change is made, whatever becomes of this wait
+            database_handover.await_agents(found.cib, result)
     return Done(tuple(command_line(command.line) for command in plan.commands))
 
 

@@ -49,7 +49,7 @@ class Trials:
     def anticipate(self, cib: Element, spec: Spec) -> None:
         """Begin the trials that a plan will probably need. An unused result is dropped."""
         for resource in (each for each in spec.resource if each.agent == postgresql_options.AGENT):
-            former = _read_options(cib, resource.id)
+            former = read_options(cib, resource.id)
             given = {name: scalar(value) for name, value in resource.options.items()}
             expected = {
                 name: given.get(name, "")
@@ -89,7 +89,7 @@ def with_trials(
     consents = {}
     for resource in (each for each in spec.resource if each.agent == postgresql_options.AGENT):
         instances = _instances(found, resource.id)
-        former, planned = _read_options(found.cib, resource.id), _planned(plan, resource.id)
+        former, planned = read_options(found.cib, resource.id), _planned(plan, resource.id)
         _require_understood(found, resource.id, written, instances)
         if not planned.keys() & _TRIED:
             continue
@@ -178,7 +178,8 @@ def _require_understood(
                 refuse(messages.PLAN_NEEDS_UPGRADE(resource=resource, name=name, nodes=nodes))
 
 
-def _read_options(cib: Element, resource: str) -> dict[str, str]:
+def read_options(cib: Element, resource: str) -> dict[str, str]:
+    """Return a resource's options as the CIB has them."""
     path = f"configuration/resources//primitive[@id='{resource}']/instance_attributes"
     return cib_reader.pairs(cib, path)
 

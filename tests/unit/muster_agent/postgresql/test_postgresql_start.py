@@ -5,6 +5,8 @@ import shutil
 
 import pytest
 
+from muster_agent.postgresql import upkeep
+from muster_agent.postgresql.actions import Instance
 from muster_agent.postgresql.pacemaker import HOLDING, OVERRIDE, REPLICA
 from muster_agent.postgresql.rules import Position, Record
 from muster_agent.postgresql.server import State
@@ -13,7 +15,8 @@ from muster_agent.postgresql.startup import Memory
 from muster_agent.postgresql.timelines import name_history
 from muster_agent.postgresql.tuning import Tuning
 from muster_common import postgresql_settings
-from muster_common.postgresql_options import OptionError
+from muster_common.pacemaker.attributes import OPTIONS_READ, SETTINGS_STAGE
+from muster_common.postgresql_options import OptionError, digest
 from played_database import BACKUP, RECORD, write_database
 from played_pgbackrest import SIZE, fork, name
 
@@ -283,3 +286,14 @@ def test_invalid_option_does_not_displace_the_last_valid_one(db):
     Tuning(db.server, valid := {"archive": "s3://data/db"}).run()
     Tuning(db.server, {"archive": "data"}, OptionError("archive", "")).run()
     assert Memory.load(db.server.directory).options == valid
+
+
+def test_options_count_as_read_only_after_the_report_on_them(db, monkeypatch):
+    monkeypatch.setattr(upkeep, "run", lambda *_, **__: 300)
+    step(db)
+    given = {"archive": "s3://data/db"}
+    Instance(db.server, 30, given).monitor()
+    db.pass_time(5)
+    published = [*db.attributes["a"]]
+    assert db.attributes["a"][f"{OPTIONS_READ}db"] == digest(given)
+    assert published.index(f"{SETTINGS_STAGE}db") < published.index(f"{OPTIONS_READ}db")

@@ -7,6 +7,7 @@ import pytest
 
 from fake_member import DEVICE, FakeMember
 from fake_node import IDENTITY, LAY, MEMBERS
+from muster_common.errors import HelperError
 from muster_common.host.runner import RunResult
 from muster_common.messages.cluster.files import CLUSTER_DIFFERS, SPEC_CHANGED
 from muster_common.messages.cluster.running import (
@@ -19,6 +20,7 @@ from muster_common.model.config_diff import Place
 from muster_common.pacemaker.transition import Action
 from muster_helper.bootstrap.build_cib import build
 from muster_helper.bootstrap.write_cluster_files import lay
+from muster_helper.maintenance import database_handover
 from muster_helper.maintenance.apply_plan import apply
 from muster_helper.maintenance.diff_config import compare
 from muster_spec.protocol.helper_protocol import ApplyParams, CompareParams
@@ -91,6 +93,22 @@ def test_the_plan_that_was_seen_is_run_and_a_second_one_is_empty(member: FakeMem
     assert member.device["power_timeout"] == "99"
     again = compare(member.host(), asked)
     assert (again.commands, again.differences) == ((), ())
+
+
+def test_databases_are_awaited_last_and_an_error_of_that_wait_is_ignored(member, monkeypatch):
+    seen = []
+
+    def await_agents(before, found):
+        path = "configuration//nvpair[@name='power_timeout'][@value='99']"
+        seen.extend(cib.find(path) is not None for cib in (before, found.cib))
+        raise HelperError(PLAN_INCOMPLETE(why="crm_mon has failed"), refused=False)
+
+    monkeypatch.setattr(database_handover, "await_agents", await_agents)
+    change_spec(member, "[fencing.options]\npower_timeout = 99")
+    asked = params(member, "fencing.options.power_timeout")
+    plan = compare(member.host(), asked).digest
+    assert apply(member.host(), ApplyParams(asked, plan, restart=False)).changed
+    assert seen == [False, True]
 
 
 def test_when_the_world_moved_on_nothing_is_run(member: FakeMember) -> None:
