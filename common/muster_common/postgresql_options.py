@@ -52,7 +52,8 @@ NAMES = tuple(Options.__dataclass_fields__)
 
 def digest(given: Mapping[str, str]) -> str:
     """Return a short name for the options as text. Every monitor would pay for hashlib's import."""
-    return f"{zlib.crc32(ascii([given.get(name, '') for name in NAMES]).encode()):08x}"
+    values = [given.get(name, "").strip() for name in NAMES]  # as the agent reads them
+    return f"{zlib.crc32(ascii(values).encode()):08x}"
 
 
 def default_directory(resource: str) -> str:

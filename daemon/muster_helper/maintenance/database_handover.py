@@ -12,7 +12,7 @@ from muster_common.pacemaker.attributes import OPTIONS_READ
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.maintenance.database_changes import read_options
 
-_PATIENCE = 60.0  # seconds; typically 5. A standby that is copying reads them when it has finished
+_PATIENCE = 30.0  # seconds; typically 5. Meanwhile the DC cannot react to an interruption notice
 _POLL = 0.5  # seconds
 _TIMEOUT = 10.0  # seconds
 _DATABASES = "configuration/resources//primitive[@provider='muster'][@type='postgresql']"

@@ -87,3 +87,8 @@ def test_instance_without_a_monitor_is_not_awaited(hand_over, b):
 def test_silent_agent_is_named_and_fails_nothing(hand_over):
     count, said = hand_over(*[{"a": NEW, "b": OLD}] * 3)
     assert (count, said[-1]) == (3, "db has not read its new options yet on b")
+
+
+def test_outer_spaces_are_ignored_as_by_the_agent(hand_over):
+    padded = {"extensions": " citext hstore "}
+    assert hand_over({"a": NEW, "b": NEW}, {}, options=padded)[0] == 1
