@@ -16,6 +16,7 @@ from muster_lab.priority import BACKGROUND
 
 PYTEST = [sys.executable, "-m", "pytest", "-p", "muster_gate.plugin"]
 LAB_LANES, SIDE_LANE = ("a", "b"), "c"
+HEAVY = "terraform"  # beside two labs, these parts come close to their timeouts
 GRACE = 60.0  # seconds for an interrupted part to take its lab down
 
 
@@ -25,7 +26,8 @@ def choose(lane: str, waiting: list[Part], running: Mapping[str, Part]) -> Part 
         return labs[0]
     if any(part.command for part in running.values()):
         return None  # CI uses every processor, and builds in the same folders
-    return next((part for part in waiting if not part.boots_nodes), None)
+    plain = (part for part in waiting if not part.boots_nodes)
+    return next((part for part in plain if lane in LAB_LANES or HEAVY not in part.name), None)
 
 
 class Job:

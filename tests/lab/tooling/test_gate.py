@@ -327,6 +327,13 @@ def test_side_lane_boots_no_nodes_and_waits_for_make_test():
     assert choose("c", [lab], {}) is None
 
 
+@pytest.mark.parametrize("name", ["terraform-no-nodes", "soak-terraform-no-nodes"])
+def test_opentofu_never_runs_beside_two_labs(name):
+    lab, tofu = Part(Path(), "lab", True, {}), Part(Path(), name, False, {})
+    assert choose("c", [tofu], {"a": lab, "b": lab}) is None
+    assert choose("b", [tofu], {"a": lab}) is tofu
+
+
 def test_torn_line_hides_no_later_result():
     part = Part(Path(), "part", False, {"a": "a"})
     part.file("jsonl").write_text('{"test": "a", "pha')
