@@ -20,7 +20,7 @@ from observe import wait_until
 from scaled import aws, denied, members, settled, uuid
 from typed import type_in, workstation
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(4500)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(7200)]
 
 
 @pytest.fixture

@@ -29,7 +29,7 @@ from scaled import (
 )
 from typed import block_with, destroy, drill_new_cluster, type_in, workstation
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(4500)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(7200)]
 
 ADDRESS = "192.168.100.10"  # the first choice of `muster init`
 

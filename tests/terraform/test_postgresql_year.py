@@ -22,7 +22,7 @@ from muster_bench.commits import committing, longest_pause
 from observe import wait_until
 from typed import block_with, destroy, drill_new_cluster, type_in, workstation
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(4500)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(7200)]
 
 VOLUME = "/var/lib/muster-data"
 DATA_VOLUMES = "--filters=Name=attachment.device,Values=/dev/sdf"

@@ -16,7 +16,7 @@ from observe import status, wait_until
 from scaled import aws, denied, fences, holders, members, settled, uuid
 from typed import block_with, type_in, workstation
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(4500)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(7200)]
 
 PAGE = "docs/tutorial.md"
 TABLE = "create table committed (n bigint primary key)"

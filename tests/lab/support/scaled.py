@@ -47,13 +47,21 @@ def members(lab):
 
 
 def settled(lab, without=(), timeout=1800, goal="healthy"):
-    """Return the nodes once the group has replaced `without`, rests, and the cluster is healthy."""
+    """Return the nodes once the group has replaced `without`, rests, and the cluster is healthy.
+
+    Each replacement has its own `timeout`, because it may install all packages.
+    """
+
+    def count_old():
+        return len({*ids(members(lab))} & {*ids(without)})
 
     def is_settled():
         found = members(lab)
         states = [(node.lifecycle_state, node.state) for node in found]
         return states == [("InService", "running")] * SIZE and not {*ids(found)} & {*ids(without)}
 
+    while (left := count_old()) > 1:
+        wait_until(lab, lambda: count_old() < left, f"one of {left} old nodes has left", timeout)
     wait_until(lab, is_settled, "the group has replaced its instances", timeout)
     wait_for(lab, goal, ids(members(lab)), timeout)
     return members(lab)
