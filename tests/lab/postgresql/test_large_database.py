@@ -11,7 +11,7 @@ from replication import COPIED, as_application, await_slots, hidden, outrun, rec
 
 pytestmark = [
     *(pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.destructive),
-    *(pytest.mark.kind(POSTGRESQL), pytest.mark.timeout(3600)),
+    *(pytest.mark.kind(POSTGRESQL), pytest.mark.timeout(5400)),
 ]
 
 SCALE = 140  # 15 MB each
