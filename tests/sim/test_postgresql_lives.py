@@ -28,8 +28,3 @@ def test_lives_expose_each_defect(defect):
     verdict = defect.seek(2000)
     assert verdict is not None
     assert not live(verdict.seed).problem
-
-
-@pytest.mark.xfail(strict=True, raises=AssertionError, reason="its divergence cannot be read")
-def test_former_primary_whose_wal_was_deleted_follows_its_successor():
-    assert not live(6369).problem

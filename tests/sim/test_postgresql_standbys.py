@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import primary, startup, storage, trial, tuning
+from muster_agent.postgresql import configuration, primary, startup, storage, trial, tuning
 from muster_agent.postgresql.jobs import Task
 from muster_agent.postgresql.pacemaker import HOLDING, NEVER, REPLICA
 from muster_agent.postgresql.programs import StepError
@@ -15,6 +15,7 @@ from muster_agent.postgresql.rebuild import Rebuild
 from muster_agent.postgresql.rules import Voters
 from muster_agent.postgresql.standby import Standby
 from muster_common.pacemaker.attributes import SETTINGS_STAGE
+from muster_sim.postgresql import faults
 from muster_sim.postgresql.database import RUN, SIZE, name_history
 from muster_sim.postgresql.node import patched
 from muster_sim.postgresql.scripts import (
@@ -119,6 +120,29 @@ def test_primary_waits_for_a_standby_again_once_two_copies_are_required(scene):
     commits = len(scene.world.commits)
     scene.commit()
     assert len(scene.world.commits) == commits
+
+
+UNREADABLE = pytest.mark.xfail(
+    strict=True, raises=AssertionError, reason="its divergence cannot be read"
+)
+
+
+@pytest.mark.parametrize("wal", ["kept", pytest.param("deleted", marks=UNREADABLE)])
+@halted
+def test_former_primary_with_an_unacknowledged_commit_follows_its_successor(scene, wal):
+    for name in "bc":
+        configuration.write_replication(scene[name])
+    scene.kernel.sleep(1)
+    scene.commit()
+    scene["a"].kill()
+    configuration.write_replication(scene["a"])
+    scene["a"].start()
+    scene.kernel.sleep(15)
+    faults.delete_wal(scene.world, scene.a) if wal == "deleted" else scene["a"].stop(10)
+    scene.act("b", "promote")
+    take_steps(scene, "c")
+    take_steps(scene, "a", 200)
+    assert scene.a.postmaster.is_streaming
 
 
 # --- restarts for settings ---

@@ -103,6 +103,30 @@ def test_closed_former_primary_with_unacknowledged_wal_is_rewound(agents):
 
 
 @pytest.mark.long
+@pytest.mark.parametrize("start", ["before the promotion", "after the promotion"])
+def test_former_primary_whose_unacknowledged_wal_was_deleted_is_replaced(agents, start):
+    a, b, c = agents.a, agents.b, agents.c
+    agents.commit(a, 1)
+    agents.disconnect(b)
+    agents.disconnect(c)
+    a.query("INSERT INTO public.t VALUES (2)")
+    agents.crash(a)
+    agents.boot(a)
+    agents.monitor_until(lambda: agents.rows(a) == [1, 2], a)
+    assert agents.act(a, "stop") == ocf.SUCCESS
+    for segment in (a.data / "pg_wal").glob("0" * 7 + "*" + "?" * 16):
+        segment.unlink()
+    if start == "before the promotion":
+        agents.boot(a)
+        agents.monitor_until(lambda: a.is_closed, a)
+    agents.monitor_until(lambda: agents.is_candidate(c), b, c)
+    assert agents.act(c, "promote") == ocf.SUCCESS
+    if start == "after the promotion":
+        agents.boot(a)
+    agents.monitor_until(lambda: "a" in c.standbys() and agents.rows(a) == [1], a, b, c)
+
+
+@pytest.mark.long
 def test_closed_standby_votes_and_its_commits_survive_a_failover(agents, monkeypatch):
     a, b, c = agents.a, agents.b, agents.c
     agents.begin_batch()
