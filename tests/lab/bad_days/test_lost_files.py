@@ -3,6 +3,7 @@
 import pytest
 
 from grown import FILES, assert_one_cluster
+from incidents import MUSTERD
 from kinds.web import TRIO
 from muster_common.messages.cluster import restoring
 from observe import status
@@ -23,7 +24,7 @@ DAMAGE = {
 
 def boot_after(cluster, node, damage):
     """Stop the programs that would notice the damage, cause it, and cut the power."""
-    cluster.run(node, f"systemctl stop musterd muster-supervisor; {damage}; sync -f /etc")
+    cluster.run(node, f"systemctl stop {MUSTERD} muster-supervisor; {damage}; sync -f /etc")
     dc = cluster.dc()
     cluster.lab.kill(node.instance_id)
     cluster.until(lambda: "member-boots" in cluster.codes(dc), "it is fenced and started")

@@ -6,7 +6,7 @@ import pytest
 
 from grown import assert_one_cluster, conductor_of
 from guides import read_task
-from incidents import rotate_corosync_key
+from incidents import MUSTERD, rotate_corosync_key
 from kinds.web import TRIO13
 from muster_kills.points import POINTS_FOLDER
 from observe import configuration, status, until, until_calls, wait_for
@@ -50,7 +50,7 @@ def test_removal_of_the_dc_is_cancelled(cluster):
     lab, dc = cluster.lab, cluster.dc()
     others, before = cluster.others(dc), cluster.run(dc, f"cat {CONF}")
     for node in others:  # so that the removal stays pending
-        cluster.run(node, "systemctl stop musterd")
+        cluster.run(node, f"systemctl stop {MUSTERD}")
     type_on(lab, dc, LEAVE, NODE=dc.hostname)
     cluster.settle()
     assert "muster-leaves" in configuration(lab, others[0].instance_id)

@@ -3,6 +3,7 @@
 import pytest
 
 import held_pcs
+from incidents import MUSTERD
 from kinds.databases import POSTGRESQL
 from postgresql import BLOCK_REPLICATION, sh
 
@@ -16,7 +17,7 @@ def test_pcs_command_that_spans_a_promotion_loses_no_row(cluster, db, commits):
     first = db.primary()
     second, third = db.others(first)
     held_pcs.hold(cluster, third)
-    cluster.everywhere("systemctl stop musterd")
+    cluster.everywhere(f"systemctl stop {MUSTERD}")
     sh(db, first, BLOCK_REPLICATION)
     sh(db, second, f"crm_resource --move -r db-clone --promoted --node {second.hostname}")
     db.until(lambda: db.promoted() == second, "the switchover")
