@@ -7,6 +7,7 @@ Pacemaker's executor, systemd and the service's own answer.
 import sys
 import time
 
+from incidents import MUSTERD
 from kinds.web import SERVICE, spec
 from muster_bench import options, side_by_side, tables
 from muster_bench.rest import node_cpu
@@ -82,7 +83,7 @@ def _prepare(lab: Lab) -> str:
     name = next(one["node"] for one in status(lab, nodes[0])["resources"] if one["id"] == SERVICE)
     holder = next(each.instance_id for each in lab.nodes() if each.hostname == name)
     for node in nodes:  # their periodic work would hide the difference
-        lab.run(node, "systemctl", "stop", "musterd", "muster-supervisor")
+        lab.run(node, "systemctl", "stop", *MUSTERD.split(), "muster-supervisor")
     lab.run(holder, "sh", "-ec", _TLS_SERVER)
     return holder
 
