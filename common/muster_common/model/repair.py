@@ -16,6 +16,7 @@ class RepairResult:
         spared: instance ids of the members that must not be started after a fence, because their
             owner has stopped them or a spare is about to replace them.
         is_pending: the decision may change with time alone, so the request should be repeated soon.
+        retiring: those of `spared` that a spare is about to replace.
     """
 
     repair: Problem | None = None
@@ -23,3 +24,4 @@ class RepairResult:
     waiting: Problem | None = None
     spared: tuple[str, ...] = ()
     is_pending: bool = False
+    retiring: tuple[str, ...] = ()

@@ -38,10 +38,12 @@ def evaluate(
     names = {member.name for member in decision.targets}
     retiring = {*facts.retiring, *(names if decision.action is Action.RETIRE else ())}
     retiring -= names if decision.action is Action.REINSTATE else set()
+    replaced = tuple(member.instance_id for member in facts.members if member.name in retiring)
     return RepairResult(
         repair=decision.repair if done else None,
         node=min(names) if len(names) == 1 else "",
         waiting=decision.waiting,
-        spared=(*memory.resting, *(m.instance_id for m in facts.members if m.name in retiring)),
+        spared=(*memory.resting, *replaced),
         is_pending=acts or bool(memory.since) or not memories.is_settled(facts),
+        retiring=replaced,
     )

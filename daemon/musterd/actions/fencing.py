@@ -134,7 +134,11 @@ FENCED = ActionSpec("fenced", _return_due, _confirm_return)
 
 
 def _start_due(state: NodeState) -> Iterator[tuple[str, float]]:
+    watched = tuple(fences.to_watch(state))
+    yield from ((member, LOOK_AGAIN) for member in watched)
     for member in fences.to_start(state) if not repairs.is_unasked(state) else ():
+        if member in watched:
+            continue
         is_overdue = fences.may_stop_late(state, member) and state.moment.passed(
             state.fences[member].noticed, fences.RETURN
         )
@@ -152,13 +156,15 @@ async def _start(tools: Tools, state: NodeState, member: str, progress: Progress
     listed = await tools.cloud(node).described((member,))
     found = next(iter(listed), None)
     now, may_stop = tools.ports.clock.monotonic(), fences.may_stop_late(state, member)
-    started = fences.was_started(fence, found, now, may_stop=may_stop)
+    started = fence.started or fences.was_started(fence, found, now, may_stop=may_stop)
     is_stopped = found is not None and found.state is InstanceState.STOPPED and not found.hibernated
-    if is_stopped and not started:
+    requested = is_stopped and not started and member in fences.to_start(state)
+    if requested:
         await tools.ports.provision(node).start(member)
         names = {one.instance_id: one.name for one in cluster_peers.everybody(state)}
         progress(FENCED_STARTED(member=names.get(member, member), instance=member).sentence)
-    return work.FencedSeen(member, fence, started, found)
+    watched = member in fences.to_watch(state)
+    return work.FencedSeen(member, fence, started, found, requested, watched)
 
 
 START = ActionSpec(fences.START, _start_due, _start)

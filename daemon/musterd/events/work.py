@@ -240,11 +240,18 @@ class FencedSeen(Event):
     fence: Fence
     started: bool
     found: Instance | None = None  # as EC2 describes it now
+    requested: bool = False  # this node has just requested the start
+    watched: bool = False  # it was among `fences.to_watch` when the read began
 
     def _after(self, state: NodeState) -> NodeState:
         if state.fences.get(self.member) != self.fence:
-            return state  # fenced once more since
+            return state  # fenced once more since, or back
         fence = replace(self.fence, started=self.started)
+        if self.requested:
+            fence = fences.after_start(state, self.member, fence)
+        elif self.watched and self.found is not None and fences.is_stopped_again(fence, self.found):
+            until = fence.watched_until
+            fence = Fence(self.found.started, state.now, watched_until=until, stopped_late=True)
         state = evolve(state, fences={**state.fences, self.member: fence})
         if self.found is None:
             return state

@@ -10,6 +10,7 @@ the instance indefinitely: the members start it without knowing that the fence w
 
 from collections.abc import Iterator
 from dataclasses import replace
+from math import inf
 
 from muster_common.model.cloud import Instance, InstanceState
 from muster_common.model.cluster import ClusterState
@@ -30,6 +31,9 @@ SETTLED = 3.0
 RECOVERED = 30.0
 MOVING = 10.0  # seconds for which root's routine checks leave the processor to a failover or a move
 DC_LATE = 60.0  # seconds after which the other members start it as well
+# Seconds from the start of a fenced instance in which a stop is taken for a delayed request of its
+# fence. EC2 can carry out a request after its timeout, and the agent has sent another by then.
+LATE_STOP = 60.0
 # Seconds for which EC2 may still show an instance as running after its fence. After that, the fence
 # itself must have restarted it, as older clusters are configured to do.
 ANSWERS_LAG = 60.0
@@ -56,8 +60,11 @@ def noted(state: NodeState, before: ClusterState | None) -> NodeState:
     lost = {name for view in (before, cluster) if view is not None for name in view.unclean}
     names = {node.instance_id: node.name for node in cluster_peers.everybody(state)}
     fences = {one: fence for one, fence in state.fences.items() if one in names}
+    online = {name for view in (before, cluster) if view is not None for name in view.usable}
     for instance_id, name in names.items():
         known = fences.get(instance_id)
+        if known is not None and known.watched_until is not None and name in online:
+            fences[instance_id] = known = replace(known, watched_until=-inf, stopped_late=False)
         if name in abandoned.keys() - known_before and name in lost:
             fences[instance_id] = Fence(abandoned[name], state.now)
         elif name in shown and (known is None or known.at < shown[name]):
@@ -86,7 +93,7 @@ def to_start(state: NodeState) -> Iterator[str]:
     if not state.fences or not stops_instances(state.settings.spec):
         return
     spared = {state.own_id, *cluster_peers.leaving_members(state), *state.candidates.gone}
-    spared.update(state.repair.spared)
+    spared.update(one for one in state.fences if _is_spared_by_root(state, one))
     shown = state.cluster
     fencing = shown.being_fenced.difference(shown.abandoned) if shown is not None else frozenset()
     everybody = cluster_peers.everybody(state)
@@ -98,6 +105,34 @@ def to_start(state: NodeState) -> Iterator[str]:
         wait = _wait(state, node) + restart_pause.seconds(shown, node.name, state.fence_causes)
         if state.moment.passed(fence.noticed, wait):
             yield node.instance_id
+
+
+def _is_spared_by_root(state: NodeState, instance_id: str) -> bool:
+    fence = state.fences.get(instance_id)
+    is_late = fence is not None and fence.stopped_late  # root takes that stop for the owner's
+    return instance_id in (state.repair.retiring if is_late else state.repair.spared)
+
+
+def after_start(state: NodeState, instance_id: str, fence: Fence) -> Fence:
+    """Return a fence after this node has requested the start. Only the first begins a watch."""
+    if fence.watched_until is not None:
+        return fence
+    names = {node.instance_id: node.name for node in cluster_peers.everybody(state)}
+    # After a pause no request is under way, and the owner has reason to stop the node.
+    pause = restart_pause.seconds(state.cluster, names.get(instance_id, ""), state.fence_causes)
+    return replace(fence, watched_until=-inf if pause else state.now + LATE_STOP)
+
+
+def to_watch(state: NodeState) -> Iterator[str]:
+    """Yield the instances that this node has just started, and that have not rejoined."""
+    for instance_id, fence in state.fences.items():
+        if fence.watched_until is not None and not state.moment.passed(fence.watched_until, 0.0):
+            yield instance_id
+
+
+def is_stopped_again(fence: Fence, instance: Instance) -> bool:
+    """Return True if EC2 shows a stop of a boot that began after the fence."""
+    return instance.started > fence.at and instance.state in _OFF and not instance.hibernated
 
 
 def _wait(state: NodeState, node: Member) -> float:
@@ -214,7 +249,7 @@ def awaited(state: NodeState, member: Member) -> Fence | None:
     A member that was started and stays offline for long has a different problem.
     """
     fence = state.fences.get(member.instance_id)
-    if member.instance_id in state.repair.spared:
+    if _is_spared_by_root(state, member.instance_id):
         return None
     if fence is None or not fence.started:
         return fence

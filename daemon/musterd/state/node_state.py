@@ -134,6 +134,9 @@ class Fence:
     noticed: float  # when this node learned of it (monotonic seconds)
     started: bool = False  # EC2 has started it since: if it is off, it was stopped externally
     returned: bool = False  # the member has been online since that start
+    # Until when a stop counts as part of this fence; None until this node has started the instance.
+    watched_until: float | None = None
+    stopped_late: bool = False  # such a stop has ended a boot; `at` is then that boot's LaunchTime
 
 
 @dataclass(frozen=True)

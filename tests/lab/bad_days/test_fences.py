@@ -206,6 +206,23 @@ def test_device_that_an_outage_has_stopped_fences_and_starts_again(cluster):
     cluster.healthy(240)
 
 
+def test_node_returns_after_a_stop_that_lands_during_its_next_boot(cluster):
+    lab, holder, victim, mark = cluster.lab, cluster.holder(), spare_of(cluster), cluster.mark()
+    earlier = len(lab.calls())
+
+    def starts():
+        calls = lab.calls()[earlier:]
+        return [one for one in calls if (one.action, one.outcome) == ("StartInstances", "ok")]
+
+    lab.kill(victim.instance_id)
+    cluster.until(lambda: starts() and lab.node(victim.instance_id).state == "running", "it boots")
+    before = len(starts())
+    lab.stop(victim.instance_id, force=True, wait=False)
+    cluster.until(lambda: len(starts()) > before, "it is started again", 150)
+    cluster.healthy(150)
+    assert disturbances_of(cluster, holder, mark) == []
+
+
 @pytest.mark.soak
 def test_node_that_is_fenced_again_and_again_waits_for_its_start(cluster):
     lab, holder, victim, mark = cluster.lab, cluster.holder(), spare_of(cluster), cluster.mark()

@@ -18,6 +18,7 @@ from muster_common.model.placement import (
     NodeCondition,
     ResourceState,
 )
+from muster_common.model.repair import RepairResult
 from muster_spec.spec.fencing import Fallback, Fencing
 from musterd.actions.fencing import START
 from musterd.actions.observe import SURVEY
@@ -336,6 +337,42 @@ class TestRestartPause:
         assert to_start(seen(member, shown)) == [FENCED]
 
 
+class TestLateStop:
+    STOPPED = instance(InstanceState.STOPPED, AT + 4)
+
+    def started(self, member, shown=None):
+        state = seen(member, shown or after_fence())
+        return FencedSeen(FENCED, state.fences[FENCED], False, requested=True).reduce(
+            state, state.now
+        )
+
+    def read(self, state, found):
+        event = FencedSeen(FENCED, state.fences[FENCED], True, found, watched=True)
+        return event.reduce(state, state.now)
+
+    def test_node_that_a_spare_replaces_is_not_started(self, member):
+        state = self.read(self.started(member), self.STOPPED)
+        resting = RepairResult(spared=(FENCED,))
+        assert to_start(replace(state, repair=resting)) == [FENCED]
+        assert to_start(replace(state, repair=replace(resting, retiring=(FENCED,)))) == []
+
+    def test_leaving_node_is_not_started(self, member):
+        state = self.read(self.started(member), self.STOPPED)
+        assert to_start(seen(state, replace(after_fence(), leaving=(NAMES[2],)))) == []
+
+    @pytest.mark.parametrize(
+        "found",
+        [replace(STOPPED, hibernated=True), replace(STOPPED, started=AT - 500)],
+        ids=["hibernated", "stale"],
+    )
+    def test_read_that_shows_none(self, member, found):
+        assert to_start(self.read(self.started(member), found)) == []
+
+    def test_is_not_expected_after_a_pause(self, member):
+        assert list(fences.to_watch(self.started(member))) == [FENCED]
+        assert list(fences.to_watch(self.started(member, fenced_at(0, 100, 200, 300)))) == []
+
+
 @pytest.mark.parametrize("hibernated", [False, True])
 async def test_a_hibernated_instance_is_not_started(member: NodeState, hibernated: bool) -> None:
     found = replace(instances()[2], state=InstanceState.STOPPED, hibernated=hibernated)
@@ -343,6 +380,7 @@ async def test_a_hibernated_instance_is_not_started(member: NodeState, hibernate
     clock = SimpleNamespace(monotonic=lambda: member.now)
     ports = SimpleNamespace(clock=clock, provision=lambda _: aws)
     state = seen(member, after_fence())
+    state = state.at(state.now + fences.SETTLED)
     event = await START.run(SimpleNamespace(cloud=lambda _: aws, ports=ports), state, FENCED, print)
     assert aws.start.called != hibernated
     shown = absence(event.reduce(state, state.now), MEMBERS[2])
