@@ -1,18 +1,30 @@
 """A fence's delayed stop request can end the next boot. Any other stop is the owner's."""
 
+import asyncio
+
 import pytest
 
+from muster_common.aws import aws_errors
 from muster_common.model.cloud import InstanceState
+from muster_common.model.scaling_group import Lifecycle
 from muster_sim.bad_region import WAIT, BadRegion
-from musterd.state.fences import LATE_STOP
+from muster_sim.group import GroupRegion
+from musterd.state.late_stops import WATCH
 
 pytestmark = pytest.mark.long
 
 
 @pytest.fixture
-async def region():
-    region = BadRegion(7, 3)
+def model():
+    return BadRegion
+
+
+@pytest.fixture
+async def region(model):
+    region = model(7, 3)
     await region.found()
+    if model is GroupRegion:
+        await region.must(60, region.is_settled, "the founders go into service")
     yield region
     await region.end()
 
@@ -22,8 +34,12 @@ async def booting(region):
     """A fenced node that musterd has just started."""
     node = region.nodes[2]
     region.crash(node, down=None)
-    await region.must(120, lambda: node.instance_id in region.started_at, "it is started")
+    assert await region.until(lambda: node.instance_id in region.started_at, 120)
     return node
+
+
+def find_dc(region):
+    return region.node(region.cluster.partition_of(region.nodes[0].host)[0].instance_id)
 
 
 async def assert_stays_off(region, node):
@@ -34,14 +50,37 @@ async def assert_stays_off(region, node):
 
 
 async def test_node_that_is_stopped_as_soon_as_it_has_rejoined_stays_off(region, booting):
-    await region.must(LATE_STOP / 2, region.is_whole, "it rejoins")
+    await region.must(WATCH / 2, region.is_whole, "it rejoins")
     region.stop(booting)
     await assert_stays_off(region, booting)
 
 
 async def test_node_that_does_not_rejoin_and_is_stopped_later_stays_off(region, booting):
     region.hung.add(booting.instance_id)
-    await region.within(LATE_STOP + 1)
+    await region.within(WATCH + 1)
+    region.stop(booting)
+    await assert_stays_off(region, booting)
+
+
+async def test_node_that_is_fenced_with_off_stays_off(region, booting):
+    await region.within(1)
+    region.fence(booting.instance_id)
+    region.cluster.confirm(find_dc(region).host, booting.instance_id)
+    await assert_stays_off(region, booting)
+
+
+async def test_slow_read_does_not_extend_the_time(region, booting):
+    dc = find_dc(region)
+    read = dc.described
+
+    async def read_slowly(*arguments):
+        await asyncio.sleep(20)
+        return await read(*arguments)
+
+    region.hung.add(booting.instance_id)
+    await asyncio.sleep(WATCH - 5)
+    dc.described = read_slowly
+    await asyncio.sleep(15)
     region.stop(booting)
     await assert_stays_off(region, booting)
 
@@ -49,9 +88,9 @@ async def test_node_that_does_not_rejoin_and_is_stopped_later_stays_off(region, 
 async def test_second_start_does_not_extend_the_time(region, booting):
     await region.within(1)
     region.stop(booting)
-    await region.must(LATE_STOP, lambda: booting.state is InstanceState.RUNNING, "it is started")
+    await region.must(WATCH, lambda: booting.state is InstanceState.RUNNING, "it is started")
     region.hung.add(booting.instance_id)
-    await region.within(LATE_STOP - 5)
+    await region.within(WATCH - 5)
     region.stop(booting)
     await assert_stays_off(region, booting)
 
@@ -70,7 +109,47 @@ async def test_node_is_started_again_after_a_slow_late_stop(region, booting):
     region.stuck.add(booting.instance_id)
     await region.within(1)
     region.stop(booting)
-    await region.within(5 * LATE_STOP)
-    assert booting.instance_id in region.memories[region.nodes[0].instance_id].resting
+    await region.within(5 * WATCH)
+    assert booting.instance_id in region.memories[find_dc(region).instance_id].resting
     booting.becomes(InstanceState.STOPPED)
     await region.must(120, region.is_whole, "it rejoins")
+
+
+async def test_node_is_started_again_although_its_first_start_had_timed_out(region):
+    node, start = region.nodes[2], region.estate.power_on
+
+    def time_out(instance_id):
+        region.estate.power_on = start
+        start(instance_id)
+        raise aws_errors.unanswered("ec2:StartInstances", "timed out")
+
+    region.estate.power_on = time_out
+    region.crash(node, down=None)
+    await region.must(120, lambda: node.instance_id in region.started_at, "it is started")
+    await region.within(3)
+    region.stop(node)
+    await region.must(120, region.is_whole, "it rejoins")
+
+
+@pytest.mark.parametrize("model", [GroupRegion])
+async def test_group_may_terminate_a_node_that_cannot_be_started_again(region, booting):
+    await region.within(1)
+    region.stop(booting)
+    region.owner_stopped.clear()
+    region.no_capacity.add(booting.instance_id)
+    region.group.move(booting.instance_id, Lifecycle.TERMINATION_WAIT)
+    await region.must(900, lambda: booting.terminated and region.is_settled(), "it is replaced")
+
+
+@pytest.mark.parametrize("model", [GroupRegion])
+async def test_failed_read_of_the_watch_does_not_prevent_a_later_replacement(region, booting):
+    await asyncio.sleep(4)
+    unanswered = aws_errors.unanswered("ec2:DescribeInstances", "timed out")
+    region.ec2.errors[find_dc(region).instance_id] = unanswered
+    await region.must(100, region.is_whole, "it rejoins")
+    await region.within(4)
+    region.ec2.errors.clear()
+    await region.within(300)
+    region.no_capacity.add(booting.instance_id)
+    region.stop(booting, by_ec2=True)
+    await region.must(900, lambda: booting.terminated and region.is_settled(), "it is replaced")

@@ -3,7 +3,8 @@
 from collections.abc import Iterator, Set
 
 from muster_common import patience
-from muster_common.errors import MusterError
+from muster_common.errors import CloudError, MusterError
+from muster_common.messages import aws
 from muster_common.messages.cluster.running import (
     FENCE_WRONG_INSTANCE,
     FENCED_STARTED,
@@ -22,8 +23,16 @@ from musterd.events import work
 from musterd.events.event import Event
 from musterd.operations import fence_verification
 from musterd.preflight import instance_checks
-from musterd.state import cluster_peers, fences, fencing_proofs, queries, repairs, required
-from musterd.state.node_state import FencedMember, NodeState
+from musterd.state import (
+    cluster_peers,
+    fences,
+    fencing_proofs,
+    late_stops,
+    queries,
+    repairs,
+    required,
+)
+from musterd.state.node_state import FencedMember, NodeState, Topic
 
 LOOK_AGAIN = 3.0  # seconds between polls of a fenced instance until it runs again
 ASK_AGAIN = 5.0  # seconds between polls after EC2 contradicts a fence: reads can be stale
@@ -134,7 +143,7 @@ FENCED = ActionSpec("fenced", _return_due, _confirm_return)
 
 
 def _start_due(state: NodeState) -> Iterator[tuple[str, float]]:
-    watched = tuple(fences.to_watch(state))
+    watched = tuple(late_stops.to_watch(state))
     yield from ((member, LOOK_AGAIN) for member in watched)
     for member in fences.to_start(state) if not repairs.is_unasked(state) else ():
         if member in watched:
@@ -153,18 +162,32 @@ async def _start(tools: Tools, state: NodeState, member: str, progress: Progress
     stays off: it would resume with its mounts and addresses.
     """
     node, fence = required.node(state), state.fences[member]
-    listed = await tools.cloud(node).described((member,))
+    is_due = member in fences.to_start(state)
+    try:
+        listed = await tools.cloud(node).described((member,))
+    except CloudError:
+        if is_due:
+            raise
+        return work.FencedSeen(member, fence, fence.started)  # a trouble would outlast the watch
     found = next(iter(listed), None)
     now, may_stop = tools.ports.clock.monotonic(), fences.may_stop_late(state, member)
     started = fence.started or fences.was_started(fence, found, now, may_stop=may_stop)
     is_stopped = found is not None and found.state is InstanceState.STOPPED and not found.hibernated
-    requested = is_stopped and not started and member in fences.to_start(state)
+    requested = is_stopped and not started and is_due
     if requested:
         await tools.ports.provision(node).start(member)
         names = {one.instance_id: one.name for one in cluster_peers.everybody(state)}
         progress(FENCED_STARTED(member=names.get(member, member), instance=member).sentence)
-    watched = member in fences.to_watch(state)
-    return work.FencedSeen(member, fence, started, found, requested, watched)
+    requested = requested or (started and _is_unanswered(state, member))
+    return work.FencedSeen(member, fence, started, found, requested)
+
+
+def _is_unanswered(state: NodeState, member: str) -> bool:
+    """Return True if this node's last start of an instance got no response."""
+    trouble = state.troubles.get(Topic(fences.START, member))
+    if trouble is None or trouble.problem.code != aws.UNREACHABLE.code:
+        return False
+    return trouble.problem.params.get("action") == "ec2:StartInstances"
 
 
 START = ActionSpec(fences.START, _start_due, _start)

@@ -10,7 +10,7 @@ from muster_common.model.steps import Step, Verb
 from muster_spec.protocol.members import Member, Membership
 from musterd.events.event import Event
 from musterd.lifecycle import bootstrap, membership, next_step
-from musterd.state import fences, fencing_proofs
+from musterd.state import fences, fencing_proofs, late_stops
 from musterd.state.evolve import evolve
 from musterd.state.node_state import (
     Attempt,
@@ -240,18 +240,16 @@ class FencedSeen(Event):
     fence: Fence
     started: bool
     found: Instance | None = None  # as EC2 describes it now
-    requested: bool = False  # this node has just requested the start
-    watched: bool = False  # it was among `fences.to_watch` when the read began
+    requested: bool = False  # this node has requested the start, perhaps without a response
 
     def _after(self, state: NodeState) -> NodeState:
         if state.fences.get(self.member) != self.fence:
             return state  # fenced once more since, or back
         fence = replace(self.fence, started=self.started)
         if self.requested:
-            fence = fences.after_start(state, self.member, fence)
-        elif self.watched and self.found is not None and fences.is_stopped_again(fence, self.found):
-            until = fence.watched_until
-            fence = Fence(self.found.started, state.now, watched_until=until, stopped_late=True)
+            fence = late_stops.after_start(state, self.member, fence)
+        if self.found is not None:
+            fence = late_stops.after_read(state, fence, self.found)
         state = evolve(state, fences={**state.fences, self.member: fence})
         if self.found is None:
             return state

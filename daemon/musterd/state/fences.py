@@ -10,15 +10,14 @@ the instance indefinitely: the members start it without knowing that the fence w
 
 from collections.abc import Iterator
 from dataclasses import replace
-from math import inf
 
-from muster_common.model.cloud import Instance, InstanceState
+from muster_common.model.cloud import Instance
 from muster_common.model.cluster import ClusterState
 from muster_common.model.placement import REMOTE_AGENT, ClusterResource, ResourceState
 from muster_spec.protocol.members import Member
 from muster_spec.tables.fencing.commits import may_end_early
 from muster_spec.tables.fencing.fence_agents import stops_instances
-from musterd.state import cluster_peers, restart_pause
+from musterd.state import cluster_peers, late_stops, restart_pause
 from musterd.state.evolve import evolve
 from musterd.state.node_state import Fence, NodeState
 
@@ -31,15 +30,11 @@ SETTLED = 3.0
 RECOVERED = 30.0
 MOVING = 10.0  # seconds for which root's routine checks leave the processor to a failover or a move
 DC_LATE = 60.0  # seconds after which the other members start it as well
-# Seconds from the start of a fenced instance in which a stop is taken for a delayed request of its
-# fence. EC2 can carry out a request after its timeout, and the agent has sent another by then.
-LATE_STOP = 60.0
 # Seconds for which EC2 may still show an instance as running after its fence. After that, the fence
 # itself must have restarted it, as older clusters are configured to do.
 ANSWERS_LAG = 60.0
 RETURN = 300.0  # seconds that a member may take from its fence until it is back
 SHOWN = 5.0  # seconds until this node sees the end of a fence that it has confirmed
-_OFF = {InstanceState.STOPPING, InstanceState.STOPPED}
 
 
 def noted(state: NodeState, before: ClusterState | None) -> NodeState:
@@ -60,11 +55,10 @@ def noted(state: NodeState, before: ClusterState | None) -> NodeState:
     lost = {name for view in (before, cluster) if view is not None for name in view.unclean}
     names = {node.instance_id: node.name for node in cluster_peers.everybody(state)}
     fences = {one: fence for one, fence in state.fences.items() if one in names}
-    online = {name for view in (before, cluster) if view is not None for name in view.usable}
     for instance_id, name in names.items():
         known = fences.get(instance_id)
-        if known is not None and known.watched_until is not None and name in online:
-            fences[instance_id] = known = replace(known, watched_until=-inf, stopped_late=False)
+        if known is not None:
+            fences[instance_id] = known = late_stops.after_view(state, before, name, known)
         if name in abandoned.keys() - known_before and name in lost:
             fences[instance_id] = Fence(abandoned[name], state.now)
         elif name in shown and (known is None or known.at < shown[name]):
@@ -111,28 +105,6 @@ def _is_spared_by_root(state: NodeState, instance_id: str) -> bool:
     fence = state.fences.get(instance_id)
     is_late = fence is not None and fence.stopped_late  # root takes that stop for the owner's
     return instance_id in (state.repair.retiring if is_late else state.repair.spared)
-
-
-def after_start(state: NodeState, instance_id: str, fence: Fence) -> Fence:
-    """Return a fence after this node has requested the start. Only the first begins a watch."""
-    if fence.watched_until is not None:
-        return fence
-    names = {node.instance_id: node.name for node in cluster_peers.everybody(state)}
-    # After a pause no request is under way, and the owner has reason to stop the node.
-    pause = restart_pause.seconds(state.cluster, names.get(instance_id, ""), state.fence_causes)
-    return replace(fence, watched_until=-inf if pause else state.now + LATE_STOP)
-
-
-def to_watch(state: NodeState) -> Iterator[str]:
-    """Yield the instances that this node has just started, and that have not rejoined."""
-    for instance_id, fence in state.fences.items():
-        if fence.watched_until is not None and not state.moment.passed(fence.watched_until, 0.0):
-            yield instance_id
-
-
-def is_stopped_again(fence: Fence, instance: Instance) -> bool:
-    """Return True if EC2 shows a stop of a boot that began after the fence."""
-    return instance.started > fence.at and instance.state in _OFF and not instance.hibernated
 
 
 def _wait(state: NodeState, node: Member) -> float:
@@ -240,7 +212,8 @@ def was_started(
     """
     if instance is None or instance.started > fence.at:
         return True
-    return instance.state not in _OFF and not may_stop and now - fence.noticed >= ANSWERS_LAG
+    is_on = instance.state not in late_stops.OFF
+    return is_on and not may_stop and now - fence.noticed >= ANSWERS_LAG
 
 
 def awaited(state: NodeState, member: Member) -> Fence | None:
@@ -251,7 +224,8 @@ def awaited(state: NodeState, member: Member) -> Fence | None:
     fence = state.fences.get(member.instance_id)
     if _is_spared_by_root(state, member.instance_id):
         return None
-    if fence is None or not fence.started:
+    # After a late stop root asks for no spare, so nothing else would end the wait.
+    if fence is None or not (fence.started or fence.stopped_late):
         return fence
     back_within = RETURN + restart_pause.seconds(state.cluster, member.name, state.fence_causes)
     return None if state.moment.passed(fence.noticed, back_within) else fence

@@ -24,7 +24,7 @@ from musterd.actions.fencing import START
 from musterd.actions.observe import SURVEY
 from musterd.events.peers import ClusterSeen
 from musterd.events.work import FencedSeen, survey_begun
-from musterd.state import fences, repairs, restart_pause
+from musterd.state import fences, late_stops, repairs, restart_pause
 from musterd.state.node_state import Fence, NodeState
 from musterd.status.problems import absence
 from samples import (
@@ -347,7 +347,7 @@ class TestLateStop:
         )
 
     def read(self, state, found):
-        event = FencedSeen(FENCED, state.fences[FENCED], True, found, watched=True)
+        event = FencedSeen(FENCED, state.fences[FENCED], True, found)
         return event.reduce(state, state.now)
 
     def test_node_that_a_spare_replaces_is_not_started(self, member):
@@ -369,8 +369,8 @@ class TestLateStop:
         assert to_start(self.read(self.started(member), found)) == []
 
     def test_is_not_expected_after_a_pause(self, member):
-        assert list(fences.to_watch(self.started(member))) == [FENCED]
-        assert list(fences.to_watch(self.started(member, fenced_at(0, 100, 200, 300)))) == []
+        assert list(late_stops.to_watch(self.started(member))) == [FENCED]
+        assert list(late_stops.to_watch(self.started(member, fenced_at(0, 100, 200, 300)))) == []
 
 
 @pytest.mark.parametrize("hibernated", [False, True])
