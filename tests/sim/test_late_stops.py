@@ -42,6 +42,11 @@ def find_dc(region):
     return region.node(region.cluster.partition_of(region.nodes[0].host)[0].instance_id)
 
 
+def fence_with_off(region, node):
+    region.fence(node.instance_id)
+    region.cluster.confirm(find_dc(region).host, node.instance_id)
+
+
 async def assert_stays_off(region, node):
     launched = node.launched
     await region.within(3 * WAIT)
@@ -64,8 +69,7 @@ async def test_node_that_does_not_rejoin_and_is_stopped_later_stays_off(region, 
 
 async def test_node_that_is_fenced_with_off_stays_off(region, booting):
     await region.within(1)
-    region.fence(booting.instance_id)
-    region.cluster.confirm(find_dc(region).host, booting.instance_id)
+    fence_with_off(region, booting)
     await assert_stays_off(region, booting)
 
 
@@ -153,3 +157,124 @@ async def test_failed_read_of_the_watch_does_not_prevent_a_later_replacement(reg
     region.no_capacity.add(booting.instance_id)
     region.stop(booting, by_ec2=True)
     await region.must(900, lambda: booting.terminated and region.is_settled(), "it is replaced")
+
+
+async def fence_the_majority(region):
+    """Return a survivor that has no quorum, and the nodes that the owner has fenced from it."""
+    survivor, *lost = region.nodes
+    for node in lost:
+        region.crash(node, down=None)
+    await region.within(10)
+    for node in lost:
+        assert region.cluster.fence(survivor.host, node.instance_id)
+    region.cut(survivor)
+    return survivor, lost
+
+
+async def test_nodes_that_are_stopped_to_force_quorum_stay_off(region):
+    survivor, lost = await fence_the_majority(region)
+    await region.must(200, lambda: all(n.instance_id in region.started_at for n in lost), "starts")
+    await region.within(4)
+    for node in lost:
+        region.stop(node)
+    await region.must(30, lambda: all(n.state is InstanceState.STOPPED for n in lost), "stops")
+    await region.within(15)
+    region.force_quorum(survivor)
+    await region.within(200)
+    assert [node.state for node in lost] == [InstanceState.STOPPED] * 2
+    assert not region.cluster.violations
+
+
+async def test_confirmation_cancels_the_pending_starts_before_quorum_is_forced(region):
+    region.no_capacity.update(node.instance_id for node in region.nodes)
+    survivor, lost = await fence_the_majority(region)
+    await region.within(20)
+    for node in lost:
+        region.cluster.confirm(survivor.host, node.instance_id)
+    await region.within(3)
+    region.no_capacity.clear()
+    await region.within(120)
+    region.force_quorum(survivor)
+    await region.within(200)
+    assert [node.state for node in lost] == [InstanceState.STOPPED] * 2
+    assert not region.cluster.violations
+
+
+async def test_loss_of_quorum_ends_the_watch(region, booting):
+    dc = find_dc(region)
+    region.stuck.add(booting.instance_id)
+    await region.within(1)
+    region.stop(booting)
+    await region.within(5)
+    region.cut(dc)
+    await region.within(30)
+    booting.becomes(InstanceState.STOPPED)
+    await assert_stays_off(region, booting)
+
+
+async def test_fence_with_off_counts_after_a_cleanup_of_the_history(region):
+    node = region.nodes[2]
+    region.no_capacity.add(node.instance_id)
+    region.crash(node, down=None)
+    await region.must(60, lambda: node.state is InstanceState.STOPPED, "it is fenced")
+    await region.within(10)
+    region.cluster.stack(find_dc(region).host).fenced.clear()
+    await region.within(3)
+    region.no_capacity.clear()
+    await region.must(60, lambda: node.instance_id in region.started_at, "it is started")
+    await region.within(4)
+    fence_with_off(region, node)
+    await assert_stays_off(region, node)
+
+
+async def test_fence_with_off_counts_while_the_start_awaits_its_response(region):
+    node = region.nodes[2]
+
+    async def time_out(instance_id):
+        del region.estate.start
+        region.estate.power_on(instance_id)
+        await asyncio.sleep(8)
+        raise aws_errors.unanswered("ec2:StartInstances", "timed out")
+
+    region.estate.start = time_out
+    region.crash(node, down=None)
+    await region.must(120, lambda: node.instance_id in region.started_at, "it is started")
+    await region.within(6)
+    fence_with_off(region, node)
+    await assert_stays_off(region, node)
+
+
+@pytest.mark.parametrize("model", [GroupRegion])
+async def test_cancelled_start_does_not_prevent_a_later_replacement(region, booting):
+    dc = find_dc(region)
+    await asyncio.sleep(4)
+    region.stop(booting)
+    await asyncio.sleep(4)
+    region.ec2.errors[dc.instance_id] = aws_errors.unanswered("ec2:DescribeInstances", "timed out")
+    await asyncio.sleep(12)
+    region.cluster.confirm(dc.host, booting.instance_id)
+    await asyncio.sleep(4)
+    region.ec2.errors.clear()
+    await asyncio.sleep(20)
+    region.start(booting.instance_id)
+    await region.must(200, region.is_whole, "it rejoins")
+    await region.within(300)
+    region.no_capacity.add(booting.instance_id)
+    region.stop(booting, by_ec2=True)
+    await region.must(900, lambda: booting.terminated and region.is_settled(), "it is replaced")
+
+
+async def test_last_of_a_pair_starts_the_peer_that_root_has_confirmed_to_be_off():
+    region = BadRegion(7, 2)
+    await region.found()
+    survivor, peer = region.nodes
+    region.no_capacity.add(peer.instance_id)
+    region.crash(peer, down=None)
+    await region.must(60, lambda: peer.instance_id in region.fenced_at, "it is fenced")
+    await region.within(2)
+    region.crash(survivor)
+    await region.within(200)
+    assert peer.host.name in region.cluster.stack(survivor.host).fenced_off
+    region.no_capacity.clear()
+    await region.must(200, region.is_whole, "it rejoins")
+    await region.end()

@@ -142,6 +142,8 @@ class ClusterState:
     fenced_by_command: frozenset[str] = frozenset()  # clean nodes that have asked for their fence
     # node -> when it was last fenced to be rebooted (seconds since 1970)
     fenced: Mapping[str, float] = field(default_factory=dict)
+    # node -> when it was last fenced with `off` or confirmed to be off, unless a reboot followed
+    fenced_off: Mapping[str, float] = field(default_factory=dict)
     # lost node -> the current time (same unit), if nobody will complete or repeat its fence
     abandoned: Mapping[str, float] = field(default_factory=dict)
     # node -> why its latest fence has failed, unless one has succeeded since

@@ -148,7 +148,8 @@ def read(root: Element) -> ClusterState | None:
             if (each.status, each.client) == ("pending", FENCER) and each.target in outline.online
         ),
         retries=dict(_retries(root, failures)),
-        fenced=_rebooted(events),
+        fenced=_last_fenced(events, "reboot"),
+        fenced_off=_last_fenced(events, "off"),
         abandoned=_abandoned(root, events),
         fence_failures=_fence_failures(root, events),
         blocked=frozenset(each.id for each in resources if each.blocked),
@@ -283,17 +284,14 @@ def _unacknowledged(root: Element, fences: tuple[PastFence, ...]) -> tuple[PastF
     )
 
 
-def _rebooted(events: list[FenceEvent]) -> dict[str, float]:
-    """Return node name -> end of its latest fence (seconds since 1970), if that was a reboot.
-
-    A node that was fenced with `off` is meant to stay off.
-    """
+def _last_fenced(events: list[FenceEvent], wanted: str) -> dict[str, float]:
+    """Return node name -> end of its latest fence (seconds since 1970), if it had this action."""
     latest: dict[str, tuple[float, str]] = {}
     for event in events:
         if event.status == "success":
             found = (parse_timestamp(event.completed), event.action)
             latest[event.target] = max(latest.get(event.target, found), found)
-    return {name: at for name, (at, action) in latest.items() if at and action == "reboot"}
+    return {name: at for name, (at, action) in latest.items() if at and action == wanted}
 
 
 def _abandoned(root: Element, events: list[FenceEvent]) -> dict[str, float]:

@@ -9,7 +9,7 @@ from musterd.election import machine
 from musterd.election.messages import Durable
 from musterd.interfaces.ports import Record, Store
 from musterd.lifecycle.identity import captured
-from musterd.state import fencing_proofs
+from musterd.state import fencing_proofs, late_stops
 from musterd.state.moment import Moment
 from musterd.state.node_state import Fence, FencingProof, NodeState
 
@@ -123,8 +123,15 @@ def _durable_part(state: NodeState) -> object:
         state.applied,
         state.remotes,
         state.proofs,
-        {member: (fence.at, fence.started) for member, fence in state.fences.items()},
+        {member: fence.at for member, fence in state.fences.items()},
+        _started(state),
     )
+
+
+def _started(state: NodeState) -> tuple[str, ...]:
+    """Return the fenced instances that are not to be started after a restart of musterd."""
+    fences = state.fences.items()
+    return tuple(sorted(one for one, fence in fences if late_stops.without_watch(fence).started))
 
 
 def record_of(state: NodeState) -> Record:
@@ -140,7 +147,7 @@ def record_of(state: NodeState) -> Record:
         real={one: proof.fenced_at for one, proof in proofs.items() if proof.fenced_at is not None},
         real_for=next((proof.device for proof in proofs.values() if proof.device), ""),
         fences={member: fence.at for member, fence in state.fences.items()},
-        started=tuple(sorted(one for one, fence in state.fences.items() if fence.started)),
+        started=_started(state),
         applied=dict(state.applied),
         joining=present if state.joining else None,
         left=state.removed,

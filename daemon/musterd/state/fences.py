@@ -8,8 +8,9 @@ stopped the instance. If no quorum remains then, nobody fences again, and the cl
 the instance indefinitely: the members start it without knowing that the fence was done.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from math import inf
 
 from muster_common.model.cloud import Instance
 from muster_common.model.cluster import ClusterState
@@ -22,6 +23,7 @@ from musterd.state.evolve import evolve
 from musterd.state.node_state import Fence, NodeState
 
 START = "start-fenced"  # the kind of action that starts one
+PAIR = 2  # members
 # Seconds from a fence until its instance is started. Pacemaker may fence a node a second time if it
 # learns of the loss before the fence (ADR 7). That costs nothing while the node is off.
 SETTLED = 3.0
@@ -54,7 +56,7 @@ def noted(state: NodeState, before: ClusterState | None) -> NodeState:
     known_before = before.abandoned if before is not None else {}
     lost = {name for view in (before, cluster) if view is not None for name in view.unclean}
     names = {node.instance_id: node.name for node in cluster_peers.everybody(state)}
-    fences = {one: fence for one, fence in state.fences.items() if one in names}
+    fences = dict(_remaining(state, names))
     for instance_id, name in names.items():
         known = fences.get(instance_id)
         if known is not None:
@@ -67,7 +69,35 @@ def noted(state: NodeState, before: ClusterState | None) -> NodeState:
             fences[instance_id] = replace(known, noticed=state.now)
         elif known is not None and known.started and before is not None and name in before.usable:
             fences[instance_id] = replace(known, returned=True)
-    return evolve(state, fences=fences) if fences != state.fences else state
+    state = evolve(state, fences=fences) if fences != state.fences else state
+    return _without_obsolete_troubles(state)
+
+
+def _remaining(state: NodeState, names: Mapping[str, str]) -> Iterator[tuple[str, Fence]]:
+    """Yield the fences of these nodes that no later `off` or confirmation has superseded.
+
+    The owner confirms nodes to force quorum, and a start could then split the cluster. A node of
+    a pair cannot run alone, so its first start remains: root confirms it to let the other continue.
+    """
+    fenced_off = state.cluster.fenced_off if state.cluster is not None else {}
+    for instance_id, fence in state.fences.items():
+        if instance_id not in names:
+            continue
+        if fenced_off.get(names[instance_id], -inf) < fence.at:
+            yield instance_id, fence
+        elif len(state.members) == PAIR and not (kept := late_stops.without_watch(fence)).started:
+            yield instance_id, kept
+
+
+def _without_obsolete_troubles(state: NodeState) -> NodeState:
+    """Drop the failures of cancelled starts, which no success would clear."""
+    pending = {one for one, fence in state.fences.items() if not fence.started}
+    troubles = {
+        topic: trouble
+        for topic, trouble in state.troubles.items()
+        if topic.kind != START or topic.target in pending
+    }
+    return evolve(state, troubles=troubles) if troubles != state.troubles else state
 
 
 def _is_retry_due(name: str, before: ClusterState | None, cluster: ClusterState | None) -> bool:

@@ -32,7 +32,13 @@ def after_start(state: NodeState, instance_id: str, fence: Fence) -> Fence:
     names = {node.instance_id: node.name for node in cluster_peers.everybody(state)}
     # After a pause no request is under way, and the owner has reason to stop the node.
     pause = restart_pause.seconds(state.cluster, names.get(instance_id, ""), state.fence_causes)
-    return replace(fence, watched_until=-inf if pause else state.now + WATCH)
+    is_watched = _has_quorum(state) and not pause
+    return replace(fence, watched_until=state.now + WATCH if is_watched else -inf)
+
+
+def _has_quorum(state: NodeState) -> bool:
+    """Without it, the owner may stop the node to force quorum. A start would split the cluster."""
+    return state.cluster is not None and state.cluster.quorate
 
 
 def after_read(state: NodeState, fence: Fence, instance: Instance) -> Fence:
@@ -44,11 +50,14 @@ def after_read(state: NodeState, fence: Fence, instance: Instance) -> Fence:
 
 
 def after_view(state: NodeState, before: ClusterState | None, name: str, fence: Fence) -> Fence:
-    """Return a fence without its watch once the node has rejoined, or was fenced with `off`."""
+    """Return a fence without its watch once the node has rejoined, or quorum is lost."""
     if not fence.stopped_late and not _is_watched(state, fence):
         return fence
-    ended, after = replace(fence, watched_until=-inf, stopped_late=False), state.cluster
-    if before is not None and after is not None and name in before.fenced.keys() - after.fenced:
-        return replace(ended, started=True)
-    is_back = any(view is not None and name in view.usable for view in (before, after))
-    return ended if is_back else fence
+    is_back = any(view is not None and name in view.usable for view in (before, state.cluster))
+    return without_watch(fence) if is_back or not _has_quorum(state) else fence
+
+
+def without_watch(fence: Fence) -> Fence:
+    """Return a fence that leads to no start after its first one."""
+    started = fence.started or fence.stopped_late
+    return replace(fence, started=started, watched_until=-inf, stopped_late=False)

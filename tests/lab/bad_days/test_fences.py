@@ -223,6 +223,20 @@ def test_node_returns_after_a_stop_that_lands_during_its_next_boot(cluster):
     assert disturbances_of(cluster, holder, mark) == []
 
 
+def test_confirmation_cancels_the_start_of_a_fenced_node(cluster):
+    lab, victim = cluster.lab, spare_of(cluster)
+    survivors, earlier = cluster.others(victim), len(lab.calls(action="StartInstances"))
+    lab.fault("StartInstances", code="InsufficientInstanceCapacity", status=500)
+    lab.kill(victim.instance_id)
+    cluster.until(lambda: lab.calls(action="StartInstances")[earlier:], "a start fails", 120)
+    type_on(lab, cluster.dc(), CONFIRM, NODE=victim.hostname)
+    reported(cluster, phases.MEMBER_STOPPED.code, survivors, 180)
+    lab.clear_faults()
+    assert lab.node(victim.instance_id).state == "stopped"
+    lab.outside("sh", "-ec", fill(START, INSTANCE=victim.instance_id))
+    cluster.healthy(150)
+
+
 @pytest.mark.soak
 def test_node_that_is_fenced_again_and_again_waits_for_its_start(cluster):
     lab, holder, victim, mark = cluster.lab, cluster.holder(), spare_of(cluster), cluster.mark()

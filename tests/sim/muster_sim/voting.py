@@ -32,6 +32,7 @@ class Stack:
     ring_since: float = 0.0
     unclean: dict = field(default_factory=dict)  # instance id -> since when
     fenced: dict = field(default_factory=dict)  # name -> when (EC2's clock)
+    fenced_off: dict = field(default_factory=dict)  # the same, for `off` and confirmations
     histories: dict = field(default_factory=dict)  # name -> the service's last operation there
     holds: bool = False
     left_cleanly: bool = False
@@ -122,6 +123,7 @@ class VotingCluster(FakeCluster):
         crashed = {one.host.instance_id: self.now() for one in lost if not one.left_cleanly}
         unclean = {one: at for one, at in (crashed | source.unclean).items() if one not in ids}
         fenced = {name: at for stack in ring for name, at in stack.fenced.items()}
+        fenced_off = {name: at for stack in ring for name, at in stack.fenced_off.items()}
         histories = dict(source.histories)
         for stack in ring:
             own = stack.histories.get(stack.host.name) or self._operation("start")
@@ -130,6 +132,7 @@ class VotingCluster(FakeCluster):
             self.ring_numbers[stack.host.instance_id] = number
             stack.ring, stack.ring_since = ring, self.now()
             stack.unclean, stack.fenced, stack.histories = unclean, fenced, histories
+            stack.fenced_off = fenced_off
 
     def _has_quorum(self, stack):
         listed = len(stack.host.disk.members)
@@ -180,6 +183,7 @@ class VotingCluster(FakeCluster):
         stack.unclean.pop(instance_id, None)
         stack.histories.pop(name, None)
         stack.fenced.pop(name, None)  # the latest action is `off` now
+        stack.fenced_off[name] = LAUNCHES + self.now()
 
     def expel(self, host, params):
         self.unless_quorate(host)
@@ -288,7 +292,8 @@ class VotingCluster(FakeCluster):
             unfenced=self.unfenced,
             leaving=tuple(o.host.name for o in stack.ring if o.host.instance_id in self.marked),
             nodes=nodes,
-            fenced=dict(stack.fenced),
+            fenced=_newer(stack.fenced, stack.fenced_off),
+            fenced_off=_newer(stack.fenced_off, stack.fenced),
         )
 
     def _service(self, stack):
@@ -306,6 +311,10 @@ class VotingWatch(Watch):
 
     async def changed(self):
         await self._node.region.cluster.changed(self._node.host, self._told)
+
+
+def _newer(times, others):
+    return {name: at for name, at in times.items() if at > others.get(name, 0)}
 
 
 def _condition(is_online, is_unclean):

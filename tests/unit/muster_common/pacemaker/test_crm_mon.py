@@ -110,7 +110,7 @@ def test_without_dc_or_quorum_nothing_is_quorate(change: bytes, with_change: byt
     assert not state.quorate
 
 
-def fenced(*events: str) -> dict[str, float]:
+def with_history(*events):
     history = "".join(f"<fence_event {event}/>" for event in events)
     state = parsed(
         RUNNING.replace(
@@ -119,7 +119,11 @@ def fenced(*events: str) -> dict[str, float]:
         )
     )
     assert state is not None
-    return dict(state.fenced)
+    return state
+
+
+def fenced(*events: str) -> dict[str, float]:
+    return dict(with_history(*events).fenced)
 
 
 REBOOTED = 'action="reboot" target="a" status="success" completed="2026-12-17 09:22:20Z"'
@@ -130,6 +134,12 @@ def test_a_fence_is_known_by_its_end() -> None:
     # Later releases write fractions and an offset.
     exact = REBOOTED.replace("09:22:20Z", "10:22:20.500000 +01:00")
     assert fenced(REBOOTED, exact) == {"a": 1_797_499_340.5}
+
+
+def test_fence_with_off_is_known_until_a_reboot_follows():
+    off = REBOOTED.replace("reboot", "off").replace("09:22:20", "09:22:21")
+    assert with_history(REBOOTED, off).fenced_off == {"a": 1_797_499_341.0}
+    assert with_history(off, REBOOTED.replace("09:22:20", "09:22:22")).fenced_off == {}
 
 
 @pytest.mark.parametrize(

@@ -22,6 +22,7 @@ from muster_common.model.repair import RepairResult
 from muster_spec.spec.fencing import Fallback, Fencing
 from musterd.actions.fencing import START
 from musterd.actions.observe import SURVEY
+from musterd.engine.durable_record import record_of
 from musterd.events.peers import ClusterSeen
 from musterd.events.work import FencedSeen, survey_begun
 from musterd.state import fences, late_stops, repairs, restart_pause
@@ -337,6 +338,13 @@ class TestRestartPause:
         assert to_start(seen(member, shown)) == [FENCED]
 
 
+@pytest.mark.parametrize(("off_at", "expected"), [(AT - 1, [FENCED]), (AT + 1, [])])
+def test_later_fence_with_off_cancels_the_start(member, off_at, expected):
+    state = seen(member, after_fence())
+    off = replace(after_fence(), fenced={}, fenced_off={NAMES[2]: off_at})
+    assert to_start(seen(state, off)) == expected
+
+
 class TestLateStop:
     STOPPED = instance(InstanceState.STOPPED, AT + 4)
 
@@ -367,6 +375,11 @@ class TestLateStop:
     )
     def test_read_that_shows_none(self, member, found):
         assert to_start(self.read(self.started(member), found)) == []
+
+    def test_second_start_is_not_stored(self, member):
+        state = self.read(self.started(member), self.STOPPED)
+        assert to_start(state) == [FENCED]
+        assert record_of(state).started == (FENCED,)
 
     def test_is_not_expected_after_a_pause(self, member):
         assert list(late_stops.to_watch(self.started(member))) == [FENCED]
