@@ -20,8 +20,13 @@ def model():
 
 
 @pytest.fixture
-async def region(model):
-    region = model(7, 3)
+def size():
+    return 3
+
+
+@pytest.fixture
+async def region(model, size):
+    region = model(7, size)
     await region.found()
     if model is GroupRegion:
         await region.must(60, region.is_settled, "the founders go into service")
@@ -40,6 +45,16 @@ async def booting(region):
 
 def find_dc(region):
     return region.node(region.cluster.partition_of(region.nodes[0].host)[0].instance_id)
+
+
+def slow_down_reads(node):
+    read = node.described
+
+    async def read_slowly(*arguments):
+        await asyncio.sleep(20)
+        return await read(*arguments)
+
+    node.described = read_slowly
 
 
 def fence_with_off(region, node):
@@ -74,16 +89,9 @@ async def test_node_that_is_fenced_with_off_stays_off(region, booting):
 
 
 async def test_slow_read_does_not_extend_the_time(region, booting):
-    dc = find_dc(region)
-    read = dc.described
-
-    async def read_slowly(*arguments):
-        await asyncio.sleep(20)
-        return await read(*arguments)
-
     region.hung.add(booting.instance_id)
     await asyncio.sleep(WATCH - 5)
-    dc.described = read_slowly
+    slow_down_reads(find_dc(region))
     await asyncio.sleep(15)
     region.stop(booting)
     await assert_stays_off(region, booting)
@@ -264,17 +272,42 @@ async def test_cancelled_start_does_not_prevent_a_later_replacement(region, boot
     await region.must(900, lambda: booting.terminated and region.is_settled(), "it is replaced")
 
 
-async def test_last_of_a_pair_starts_the_peer_that_root_has_confirmed_to_be_off():
-    region = BadRegion(7, 2)
-    await region.found()
-    survivor, peer = region.nodes
-    region.no_capacity.add(peer.instance_id)
-    region.crash(peer, down=None)
-    await region.must(60, lambda: peer.instance_id in region.fenced_at, "it is fenced")
-    await region.within(2)
-    region.crash(survivor)
-    await region.within(200)
-    assert peer.host.name in region.cluster.stack(survivor.host).fenced_off
+async def test_confirmation_during_a_slow_read_prevents_the_start(region):
+    region.no_capacity.update(node.instance_id for node in region.nodes)
+    survivor, lost = await fence_the_majority(region)
+    slow_down_reads(survivor)
     region.no_capacity.clear()
-    await region.must(200, region.is_whole, "it rejoins")
-    await region.end()
+    await asyncio.sleep(6)
+    for node in lost:
+        region.cluster.confirm(survivor.host, node.instance_id)
+    await asyncio.sleep(8)
+    region.force_quorum(survivor)
+    await region.within(200)
+    assert not region.started_at
+
+
+@pytest.mark.parametrize("size", [2])
+class TestPairWhosePeerRootHasConfirmed:
+    @pytest.fixture
+    async def booting(self, region):
+        survivor, peer = region.nodes
+        region.no_capacity.add(peer.instance_id)
+        region.crash(peer, down=None)
+        await region.must(60, lambda: peer.instance_id in region.fenced_at, "it is fenced")
+        await region.within(2)
+        region.crash(survivor)
+        await region.within(200)
+        assert peer.host.name in region.cluster.stack(survivor.host).fenced_off
+        region.no_capacity.clear()
+        await region.must(200, lambda: peer.instance_id in region.started_at, "it is started")
+        return peer
+
+    async def test_peer_returns_after_a_late_stop(self, region, booting):
+        await region.within(1)
+        region.stop(booting)
+        await region.must(200, region.is_whole, "it rejoins")
+
+    async def test_peer_stays_off_after_a_fence_with_off(self, region, booting):
+        await region.within(4)
+        fence_with_off(region, booting)
+        await assert_stays_off(region, booting)

@@ -142,7 +142,7 @@ class ClusterState:
     fenced_by_command: frozenset[str] = frozenset()  # clean nodes that have asked for their fence
     # node -> when it was last fenced to be rebooted (seconds since 1970)
     fenced: Mapping[str, float] = field(default_factory=dict)
-    # node -> when it was last fenced with `off` or confirmed to be off, unless a reboot followed
+    # node -> when it was last fenced with `off` on request, or confirmed to be off
     fenced_off: Mapping[str, float] = field(default_factory=dict)
     # lost node -> the current time (same unit), if nobody will complete or repeat its fence
     abandoned: Mapping[str, float] = field(default_factory=dict)

@@ -148,8 +148,8 @@ def read(root: Element) -> ClusterState | None:
             if (each.status, each.client) == ("pending", FENCER) and each.target in outline.online
         ),
         retries=dict(_retries(root, failures)),
-        fenced=_last_fenced(events, "reboot"),
-        fenced_off=_last_fenced(events, "off"),
+        fenced=_rebooted(events),
+        fenced_off=_fenced_off(events),
         abandoned=_abandoned(root, events),
         fence_failures=_fence_failures(root, events),
         blocked=frozenset(each.id for each in resources if each.blocked),
@@ -284,14 +284,27 @@ def _unacknowledged(root: Element, fences: tuple[PastFence, ...]) -> tuple[PastF
     )
 
 
-def _last_fenced(events: list[FenceEvent], wanted: str) -> dict[str, float]:
-    """Return node name -> end of its latest fence (seconds since 1970), if it had this action."""
+def _rebooted(events: list[FenceEvent]) -> dict[str, float]:
+    """Return node name -> end of its latest fence (seconds since 1970), if that was a reboot.
+
+    A node that was fenced with `off` is meant to stay off.
+    """
     latest: dict[str, tuple[float, str]] = {}
     for event in events:
         if event.status == "success":
             found = (parse_timestamp(event.completed), event.action)
             latest[event.target] = max(latest.get(event.target, found), found)
-    return {name: at for name, (at, action) in latest.items() if at and action == wanted}
+    return {name: at for name, (at, action) in latest.items() if at and action == "reboot"}
+
+
+def _fenced_off(events: list[FenceEvent]) -> dict[str, float]:
+    """Return node name -> end of its latest requested `off` or confirmation (seconds since 1970).
+
+    With `stonith-action=off`, the cluster can add an `off` of its own to a requested reboot.
+    """
+    offs = (each for each in events if (each.status, each.action) == ("success", "off"))
+    requested = (each for each in offs if each.client != CONTROLLER)
+    return dict(sorted((each.target, parse_timestamp(each.completed)) for each in requested))
 
 
 def _abandoned(root: Element, events: list[FenceEvent]) -> dict[str, float]:

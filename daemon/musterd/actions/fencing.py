@@ -173,6 +173,8 @@ async def _start(tools: Tools, state: NodeState, member: str, progress: Progress
     now, may_stop = tools.ports.clock.monotonic(), fences.may_stop_late(state, member)
     started = fence.started or fences.was_started(fence, found, now, may_stop=may_stop)
     is_stopped = found is not None and found.state is InstanceState.STOPPED and not found.hibernated
+    # The owner may have confirmed the fence during the read.
+    is_due = is_due and member in fences.to_start(tools.latest(state))
     requested = is_stopped and not started and is_due
     if requested:
         await tools.ports.provision(node).start(member)

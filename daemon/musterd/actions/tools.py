@@ -12,6 +12,7 @@ from muster_spec.spec.schema import Spec
 from musterd.actions.run_preflight import Examiner
 from musterd.interfaces.ports import Cloud, HostedZones, Ports
 from musterd.preflight.observations import Examination
+from musterd.state.node_state import NodeState
 
 Answer = TypeVar("Answer")
 
@@ -58,14 +59,19 @@ class Tools:
         signing: the spec that root signs, or has just signed, by the newcomer's instance id.
     """
 
-    def __init__(self, ports: Ports) -> None:
+    def __init__(self, ports: Ports, current: Callable[[], NodeState] | None = None) -> None:
         self.ports = ports
+        self._current = current
         self.comparisons = SharedRuns[tuple[Settings, Comparison]](at_once=1)
         self.examinations = SharedRuns[Examination](at_once=2)
         self.signing: dict[str, asyncio.Task[SharedSpec]] = {}
         self.examiner = Examiner(ports, self.cloud, self.zones)
         self._cloud: Cloud | None = None
         self._zones: HostedZones | None = None
+
+    def latest(self, state: NodeState) -> NodeState:
+        """Return the node's state now, which may be newer than the one that began an action."""
+        return self._current() if self._current is not None else state
 
     def close(self) -> None:
         """Cancel the queries in progress."""

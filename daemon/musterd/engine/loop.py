@@ -93,7 +93,7 @@ class Loop:
         self.journal = Journal(ports.clock)
         self._ports = ports
         self._now, self._wall = ports.clock.monotonic, ports.clock.wall
-        self._tools = Tools(ports)
+        self._tools = Tools(ports, lambda: self._state)
         self._publish_status = publish
         self._inbox: asyncio.Queue[Incoming] = asyncio.Queue(maxsize=1024)
         self._agenda: tuple[Action, ...] = ()  # as of the last turn

@@ -8,7 +8,7 @@ stopped the instance. If no quorum remains then, nobody fences again, and the cl
 the instance indefinitely: the members start it without knowing that the fence was done.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from dataclasses import replace
 from math import inf
 
@@ -18,12 +18,12 @@ from muster_common.model.placement import REMOTE_AGENT, ClusterResource, Resourc
 from muster_spec.protocol.members import Member
 from muster_spec.tables.fencing.commits import may_end_early
 from muster_spec.tables.fencing.fence_agents import stops_instances
+from muster_spec.tables.fencing.stonith import is_pair
 from musterd.state import cluster_peers, late_stops, restart_pause
 from musterd.state.evolve import evolve
 from musterd.state.node_state import Fence, NodeState
 
 START = "start-fenced"  # the kind of action that starts one
-PAIR = 2  # members
 # Seconds from a fence until its instance is started. Pacemaker may fence a node a second time if it
 # learns of the loss before the fence (ADR 7). That costs nothing while the node is off.
 SETTLED = 3.0
@@ -56,7 +56,7 @@ def noted(state: NodeState, before: ClusterState | None) -> NodeState:
     known_before = before.abandoned if before is not None else {}
     lost = {name for view in (before, cluster) if view is not None for name in view.unclean}
     names = {node.instance_id: node.name for node in cluster_peers.everybody(state)}
-    fences = dict(_remaining(state, names))
+    fences = dict(_remaining(state, before))
     for instance_id, name in names.items():
         known = fences.get(instance_id)
         if known is not None:
@@ -73,20 +73,30 @@ def noted(state: NodeState, before: ClusterState | None) -> NodeState:
     return _without_obsolete_troubles(state)
 
 
-def _remaining(state: NodeState, names: Mapping[str, str]) -> Iterator[tuple[str, Fence]]:
-    """Yield the fences of these nodes that no later `off` or confirmation has superseded.
+def _remaining(state: NodeState, before: ClusterState | None) -> Iterator[tuple[str, Fence]]:
+    """Yield the nodes' fences that no later `off` or confirmation has superseded.
 
     The owner confirms nodes to force quorum, and a start could then split the cluster. A node of
     a pair cannot run alone, so its first start remains: root confirms it to let the other continue.
     """
-    fenced_off = state.cluster.fenced_off if state.cluster is not None else {}
-    for instance_id, fence in state.fences.items():
-        if instance_id not in names:
+    earlier, shown = (view.fenced_off if view else {} for view in (before, state.cluster))
+    for node in cluster_peers.everybody(state):
+        fence, off_at = state.fences.get(node.instance_id), shown.get(node.name, -inf)
+        if fence is None:
             continue
-        if fenced_off.get(names[instance_id], -inf) < fence.at:
-            yield instance_id, fence
-        elif len(state.members) == PAIR and not (kept := late_stops.without_watch(fence)).started:
-            yield instance_id, kept
+        if off_at <= fence.at:
+            yield node.instance_id, fence
+        elif node in state.members and _is_pair(state):
+            is_new = off_at > earlier.get(node.name, -inf)
+            if is_new and fence.watched_until is not None:
+                fence = late_stops.without_watch(fence)
+            if not (is_new and fence.started):
+                yield node.instance_id, fence
+
+
+def _is_pair(state: NodeState) -> bool:
+    spec = state.settings.spec if state.settings is not None else None
+    return len(state.members) == 2 if spec is None else is_pair(spec, len(state.members))
 
 
 def _without_obsolete_troubles(state: NodeState) -> NodeState:

@@ -17,7 +17,7 @@ from musterd.election import machine
 from musterd.lifecycle import bootstrap, next_step, validation
 from musterd.lifecycle.completion import unverified
 from musterd.lifecycle.readiness import decided_elsewhere, disagreement, formed_elsewhere
-from musterd.state import cluster_peers, fences, fencing_proofs, queries, repairs
+from musterd.state import cluster_peers, fencing_proofs, queries, repairs
 from musterd.state.node_state import RECENT, NodeState, Outlook, Topic, Trouble
 from musterd.status import scaling, stack
 from musterd.status.problems import absence, without_quorum
@@ -25,6 +25,7 @@ from musterd.status.problems import absence, without_quorum
 SEEN_WITHIN = 20.0  # seconds after the daemon's start by which Pacemaker must respond
 ELECTED_WITHIN = 20.0  # seconds with the token; without problems there is a leader by then
 STUCK_AFTER = 5  # consecutive failures of a founding step, which take half a minute
+PAIR = 2  # members
 
 
 def outlook(state: NodeState) -> Outlook:
@@ -247,7 +248,7 @@ def _without_quorum(state: NodeState, cluster: ClusterState) -> Problems:
     if waiting := repairs.waiting(state):
         return (without_quorum(state), *waiting)
     lost = _terminated(state)
-    if lost and len(state.members) == fences.PAIR:
+    if lost and len(state.members) == PAIR:
         return (phases.QUORUM_BLOCKED(members=_named(lost)),)
     return (without_quorum(state), *_offline(state, cluster))
 

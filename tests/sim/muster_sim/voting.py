@@ -292,8 +292,8 @@ class VotingCluster(FakeCluster):
             unfenced=self.unfenced,
             leaving=tuple(o.host.name for o in stack.ring if o.host.instance_id in self.marked),
             nodes=nodes,
-            fenced=_newer(stack.fenced, stack.fenced_off),
-            fenced_off=_newer(stack.fenced_off, stack.fenced),
+            fenced={n: at for n, at in stack.fenced.items() if at > stack.fenced_off.get(n, 0)},
+            fenced_off=dict(stack.fenced_off),
         )
 
     def _service(self, stack):
@@ -311,10 +311,6 @@ class VotingWatch(Watch):
 
     async def changed(self):
         await self._node.region.cluster.changed(self._node.host, self._told)
-
-
-def _newer(times, others):
-    return {name: at for name, at in times.items() if at > others.get(name, 0)}
 
 
 def _condition(is_online, is_unclean):

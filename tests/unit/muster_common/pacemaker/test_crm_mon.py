@@ -136,10 +136,10 @@ def test_a_fence_is_known_by_its_end() -> None:
     assert fenced(REBOOTED, exact) == {"a": 1_797_499_340.5}
 
 
-def test_fence_with_off_is_known_until_a_reboot_follows():
-    off = REBOOTED.replace("reboot", "off").replace("09:22:20", "09:22:21")
-    assert with_history(REBOOTED, off).fenced_off == {"a": 1_797_499_341.0}
-    assert with_history(off, REBOOTED.replace("09:22:20", "09:22:22")).fenced_off == {}
+def test_only_a_requested_fence_with_off_keeps_a_node_off():
+    off = REBOOTED.replace("reboot", "off")
+    assert with_history(f'{off} client="stonith_admin.7"').fenced_off == {"a": 1_797_499_340.0}
+    assert with_history(f'{off} client="pacemaker-controld.7"', REBOOTED).fenced_off == {}
 
 
 @pytest.mark.parametrize(

@@ -345,6 +345,17 @@ def test_later_fence_with_off_cancels_the_start(member, off_at, expected):
     assert to_start(seen(state, off)) == expected
 
 
+@pytest.mark.parametrize(("tie_breaker", "expected"), [(False, [FENCED]), (True, [])])
+def test_only_a_plain_pair_starts_a_confirmed_peer(member, tie_breaker, expected):
+    spec = member.settings.spec
+    quorum = replace(spec.quorum, auto_tie_breaker=tie_breaker)
+    settings = replace(member.settings, spec=replace(spec, quorum=quorum))
+    membership = replace(member.membership, members=(MEMBERS[0], MEMBERS[2]))
+    state = seen(replace(member, settings=settings, membership=membership), after_fence())
+    off = replace(after_fence(), fenced={}, fenced_off={NAMES[2]: AT + 1})
+    assert to_start(seen(state, off)) == expected
+
+
 class TestLateStop:
     STOPPED = instance(InstanceState.STOPPED, AT + 4)
 
@@ -394,7 +405,8 @@ async def test_a_hibernated_instance_is_not_started(member: NodeState, hibernate
     ports = SimpleNamespace(clock=clock, provision=lambda _: aws)
     state = seen(member, after_fence())
     state = state.at(state.now + fences.SETTLED)
-    event = await START.run(SimpleNamespace(cloud=lambda _: aws, ports=ports), state, FENCED, print)
+    tools = SimpleNamespace(cloud=lambda _: aws, ports=ports, latest=lambda state: state)
+    event = await START.run(tools, state, FENCED, print)
     assert aws.start.called != hibernated
     shown = absence(event.reduce(state, state.now), MEMBERS[2])
     assert (shown.code == MEMBER_HIBERNATED.code) == hibernated
