@@ -50,6 +50,13 @@ def act(facts, marked_at=0.0, **remembered):
     return actions
 
 
+def test_member_that_a_spare_replaces_is_reported_so_that_musterd_does_not_start_it():
+    facts = create_facts({"c": "stopped"})
+    memory = Memory(boot="boot", looked=facts.now, since={"down c": 0.0, "retiring c": 0.0})
+    result = evaluate(facts, memory, lambda _: True, lambda _: False)
+    assert (result.retiring, result.spared) == (("c",), ("c",))
+
+
 @pytest.mark.parametrize("doubt", [{"absent": {"b": "terminated", "c": "stopped"}}, *BRAKES])
 @pytest.mark.parametrize("quorate", [True, False])
 def test_lost_majority_is_removed_only_without_doubt(quorate, doubt):
