@@ -15,6 +15,7 @@ import spec_changes
 from muster.cluster.cluster_change import deletion
 from muster_bench.visits import Visits, visited
 from muster_common.messages.cluster.running import SPEC_NOT_APPLIED
+from muster_common.pacemaker.placeholder import PLACEHOLDER
 from muster_demo.cluster import PRIVATE, with_spec
 from muster_lab.client import CHECKOUT, Lab
 from muster_lab.image import newest_package
@@ -247,6 +248,7 @@ class Cluster:
         """Return `NODE: went down` and `NODE: stop RESOURCE` for what happened since the mark.
 
         Fence devices do not count: Pacemaker moves them freely, and they serve no client.
+        Nor do placeholders, which name no real resource.
         """
         seen, boots = [], self.mark().boots
         for node in (node for node in self.nodes if _id(node) in mark.boots):
@@ -255,9 +257,8 @@ class Cluster:
                 continue
             log = self.run(node, f"journalctl -qt pacemaker-controld -o cat -S @{mark.at:.6f}")
             stops = re.findall(r"Requesting local execution of stop \w+ for (\S+) on (\S+)", log)
-            seen += [
-                f"{host}: stop {name}" for name, host in stops if not name.startswith("fence-")
-            ]
+            ignored = ("fence-", PLACEHOLDER)
+            seen += [f"{host}: stop {name}" for name, host in stops if not name.startswith(ignored)]
         return seen
 
     def _try(self, node: Node, *command: str):
