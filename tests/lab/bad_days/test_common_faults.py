@@ -23,6 +23,11 @@ KEEP_FULL = (
     " :; do cat /dev/zero >> blocks; while touch $(date +%s%N); do :; done; sleep 0.2; done"
     " 2> /dev/null'"
 )
+# The probes stay: deleting one would free the inode that the next one takes.
+IS_FULL = (
+    "[ -L /var/lib/corosync/ringid_[0-9]* ] && ! mktemp -qp /var/filler > /dev/null"
+    " && echo yes || true"
+)
 STOP_FILLING = "systemctl stop disk-filler || true; rm -rf /var/filler"
 
 
@@ -72,9 +77,7 @@ def test_standbys_take_over_while_a_job_keeps_their_root_disks_full(cluster):
         lab.fill_disk(node.instance_id)
         cluster.run(node, KEEP_FULL)
     for node in others:
-        is_full = "[ -L /var/lib/corosync/ringid_[0-9]* ] && ! touch /var/probe && echo yes || true"
-        script = f"rm -f /var/probe; {is_full}"
-        cluster.until(lambda node=node, script=script: cluster.run(node, script), "it is full", 45)
+        cluster.until(lambda node=node: cluster.run(node, IS_FULL), "it is full", 45)
     mark = cluster.mark()
     lab.kill(holder.instance_id)
     served_by(cluster, others, FAILOVER)
