@@ -190,16 +190,21 @@ def ignores_refusal(server: Server, record: Record) -> bool:
     return f"'host={record.primary} " in text and str(locate_refusal(server, record)) not in text
 
 
+def primary_conninfo(server: Server, source: str = "") -> str:
+    """Return the setting for a stream from that member, or from none."""
+    # Without a source it still has to try: that is how `Server.state` knows the end of its WAL.
+    conninfo = server.conninfo(source) if source else f"host={server.run}/no-primary"
+    return f"{conninfo} application_name={server.node}"
+
+
 def write_replication(
     server: Server, source: str = "", voters: Voters | None = None, override: Path | None = None
 ) -> bool:
     """Name the node to stream from, and the voters. Return True if that is a change."""
-    # Without a source it still has to try: that is how `Server.state` knows the end of its WAL.
     is_peer = source not in {"", server.node}
-    conninfo = server.conninfo(source) if is_peer else f"host={server.run}/no-primary"
     text = lines(
         {
-            "primary_conninfo": f"{conninfo} application_name={server.node}",
+            "primary_conninfo": primary_conninfo(server, source if is_peer else ""),
             "synchronous_standby_names": (voters or Voters()).setting,
         }
     )

@@ -131,7 +131,7 @@ def _end_stream(server: Server, primary: str) -> None:
         if not server.is_running and not processes.find(server.resource, server.data):
             return
         [source], *receivers = server.query(_RECEIVERS, timeout=_PATIENCE)
-        if source.endswith(_NO_PORT) or source.startswith("host=/"):
+        if source.endswith(_NO_PORT) or source == configuration.primary_conninfo(server):
             if not receivers:
                 return
             # The reload ends a receiver too, but not while the replay waits for a reader.

@@ -1,6 +1,7 @@
 """Real standbys refuse a primary that keeps running (ADR 94)."""
 
 import signal
+from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
 from unittest.mock import MagicMock
@@ -47,14 +48,20 @@ def test_old_primary_commits_nothing_after_a_standbys_restart_or_the_promotion(a
     assert (agents.rows(b), a.standbys(), a.query(WAITING)) == ([1, 3], {}, [["1"]])
 
 
-def test_stream_ends_although_the_replay_is_blocked(agents):
-    [[pid]] = agents.b.query("SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'")
+@contextmanager
+def blocked_replay(server):
+    [[pid]] = server.query("SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'")
     processes.send([int(pid)], signal.SIGSTOP)
     try:
-        refusal.confirm(agents.b, REQUEST)
-        wait_for(lambda: "b" not in agents.a.standbys())
+        yield
     finally:
         processes.send([int(pid)], signal.SIGCONT)
+
+
+def test_stream_ends_although_the_replay_is_blocked(agents):
+    with blocked_replay(agents.b):
+        refusal.confirm(agents.b, REQUEST)
+        wait_for(lambda: "b" not in agents.a.standbys())
 
 
 def test_standby_whose_source_is_overridden_confirms_nothing(agents, monkeypatch):
@@ -62,6 +69,23 @@ def test_standby_whose_source_is_overridden_confirms_nothing(agents, monkeypatch
     agents.b.query(f"ALTER SYSTEM SET primary_conninfo = '{agents.b.conninfo('a')}'")
     with pytest.raises(StepError, match="may still stream"):
         refusal.confirm(agents.b, REQUEST)
+
+
+def test_overridden_standby_confirms_nothing_between_two_receivers(agents, monkeypatch):
+    monkeypatch.setattr(refusal, "_PATIENCE", 1)
+    agents.b.query(f"ALTER SYSTEM SET primary_conninfo = '{agents.b.conninfo('a')}'")
+    with blocked_replay(agents.b):  # only the replay starts a receiver
+        [[pid]] = agents.b.query("SELECT pid FROM pg_stat_wal_receiver")
+        processes.send([int(pid)], signal.SIGTERM)
+        wait_for(lambda: "b" not in agents.a.standbys())
+        with pytest.raises(StepError, match="may still stream"):
+            refusal.confirm(agents.b, REQUEST)
+
+
+def test_standby_without_a_source_confirms(agents):
+    configuration.write_replication(agents.b)
+    refusal.confirm(agents.b, REQUEST)
+    wait_for(lambda: list(agents.a.standbys()) == ["c"])
 
 
 def test_primary_without_quorum_stops_only_once_it_cannot_commit(agents):
