@@ -55,6 +55,7 @@ def noted(state: NodeState, before: ClusterState | None) -> NodeState:
     shown, abandoned = (cluster.fenced, cluster.abandoned) if cluster is not None else ({}, {})
     known_before = before.abandoned if before is not None else {}
     lost = {name for view in (before, cluster) if view is not None for name in view.unclean}
+    lost -= _newly_confirmed(state, before)  # the reboot of a lost requester stays pending
     names = {node.instance_id: node.name for node in cluster_peers.everybody(state)}
     fences = dict(_remaining(state, before))
     for instance_id, name in names.items():
@@ -86,12 +87,23 @@ def _remaining(state: NodeState, before: ClusterState | None) -> Iterator[tuple[
             continue
         if off_at <= fence.at:
             yield node.instance_id, fence
-        elif node in state.members and _is_pair(state):
+        elif _is_in_pair(state, node):
             is_new = off_at > earlier.get(node.name, -inf)
             if is_new and fence.watched_until is not None:
                 fence = late_stops.without_watch(fence)
             if not (is_new and fence.started):
                 yield node.instance_id, fence
+
+
+def _newly_confirmed(state: NodeState, before: ClusterState | None) -> set[str]:
+    """Return the names of the nodes that the new view first shows as meant to stay off."""
+    earlier, shown = (view.fenced_off if view else {} for view in (before, state.cluster))
+    new = {name for name, _ in shown.items() - earlier.items()}
+    return new - {one.name for one in state.members if _is_in_pair(state, one)}
+
+
+def _is_in_pair(state: NodeState, node: Member) -> bool:
+    return node in state.members and _is_pair(state)
 
 
 def _is_pair(state: NodeState) -> bool:

@@ -345,6 +345,16 @@ def test_later_fence_with_off_cancels_the_start(member, off_at, expected):
     assert to_start(seen(state, off)) == expected
 
 
+@pytest.mark.parametrize(
+    ("earlier", "expected"), [({}, []), ({NAMES[2]: AT - 900}, []), ({NAMES[2]: AT - 1}, [FENCED])]
+)
+def test_confirmation_that_leaves_a_reboot_pending_causes_no_start(member, earlier, expected):
+    lost = replace(third_unclean(*NAMES[:2]), fenced_off=earlier)
+    confirmed = replace(lost, nodes=(), abandoned={NAMES[2]: AT}, fenced_off={NAMES[2]: AT - 1})
+    state = seen(seen(seen(member, lost), confirmed), confirmed)
+    assert to_start(state, fences.DC_LATE) == expected
+
+
 @pytest.mark.parametrize(("tie_breaker", "expected"), [(False, [FENCED]), (True, [])])
 def test_only_a_plain_pair_starts_a_confirmed_peer(member, tie_breaker, expected):
     spec = member.settings.spec
@@ -354,6 +364,13 @@ def test_only_a_plain_pair_starts_a_confirmed_peer(member, tie_breaker, expected
     state = seen(replace(member, settings=settings, membership=membership), after_fence())
     off = replace(after_fence(), fenced={}, fenced_off={NAMES[2]: AT + 1})
     assert to_start(seen(state, off)) == expected
+
+
+def test_plain_pair_starts_a_confirmed_peer_whose_reboot_stays_pending(member):
+    pair = replace(member, membership=replace(member.membership, members=(MEMBERS[0], MEMBERS[2])))
+    lost = third_unclean(NAMES[0])
+    confirmed = replace(lost, nodes=(), abandoned={NAMES[2]: AT}, fenced_off={NAMES[2]: AT - 1})
+    assert to_start(seen(seen(pair, lost), confirmed), fences.DC_LATE) == [FENCED]
 
 
 class TestLateStop:
