@@ -320,6 +320,16 @@ class Archive:
         if self.writer and (owner := self.read_owner()) and owner.identity != self.writer:
             raise ForeignArchiveError(f"{self.url}/{_OWNER} names {owner.describe()}")
 
+    def create(self) -> None:
+        """On the primary: create the repository, unless it exists. Raises ArchiveError.
+
+        pgBackRest refuses the repository of another database, here and in a backup.
+        """
+        self.require_own()
+        done = self._run([*self._command, "stanza-create"], _TIMEOUT)
+        if done.returncode not in {0, _LOCKED}:  # it is being created, or a backup uses it
+            raise ArchiveError(_reason(done.stderr) or f"pgbackrest exited {done.returncode}")
+
     def take_backup(self, note: str, kind: str = "diff") -> Backup:
         """On the primary: take a backup now, or after the one that runs. Raises ArchiveError."""
         return self._back_up(kind, note).backups[-1]  # the first one becomes a full backup
@@ -368,9 +378,8 @@ class Archive:
         Raises:
             ArchiveError: that failed, or WAL is not being archived.
         """
-        self.require_own()
         catalog = self.read_catalog()
-        self._pgbackrest("stanza-create")  # refuses the repository of another database
+        self.create()
         observe(catalog)
         if kind := "full" if catalog is None else self._find_due_backup(catalog):
             verify()

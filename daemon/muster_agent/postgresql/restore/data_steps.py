@@ -88,6 +88,10 @@ def list_points(server: Server, time: float | None = None) -> Document:
 def take_point(server: Server, label: str) -> Document:
     """Take a backup on the primary."""
     archive = _open_live_archive(server)
+    # Until its first commit it can be discarded, and the archive would then refuse its successor.
+    if read_record(server).is_new and archive.read_catalog() is None:
+        raise StepError("the database is new, and gets its first backup once a standby has joined")
+    archive.create()  # the first periodic check may still be due
     backup = archive.take_backup(label)
     server.markers.write_stamp(Task.BACK_UP, "", 0)  # it reports the newest backup
     return _describe(points.of_backup(backup))

@@ -116,6 +116,7 @@ def test_clone_writes_nothing_even_after_its_original_is_gone(db, states, state)
     played.keep(name_history(2), "ready", fork((1, 6)))
     assert check(db) == messages.ARCHIVE_FOREIGN.code
     for write in (
+        archive.create,
         archive.push_waiting,
         lambda: archive.take_backup(""),
         lambda: archive.fill_gaps(archive.read_catalog(), History(2, fork((1, 6)))),

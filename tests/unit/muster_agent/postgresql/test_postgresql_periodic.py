@@ -24,6 +24,11 @@ def test_primary_takes_no_backup_into_the_archive_of_another_database(db):
     assert messages.ARCHIVE_FAILED.code in db.attributes["a"].get(f"{REPLICA}db", "")
 
 
+def test_running_snapshot_does_not_fail_the_check_of_the_archive(db):
+    db.repository.statuses["stanza-create"] = 50
+    assert primary.back_up(db.server)
+
+
 def test_backup_follows_a_checkpoint_and_uses_the_current_retention(db):
     primary.back_up(replace(db.server, options=replace(db.server.options, archive_retention=9)))
     assert db.has_sequence("CHECKPOINT", "stanza-create")

@@ -103,6 +103,16 @@ def test_loss_of_all_nodes_does_not_return_to_a_backup_that_a_restore_has_left(
     assert agents.rows(replace_all_nodes(agents)) == [1]
 
 
+def test_snapshot_before_the_archives_first_check_is_restorable(
+    agents, operator, repository, monkeypatch
+):
+    monkeypatch.setattr(Archive, "maintain", lambda *_: None)
+    agents.members.run("find", repository, "-mindepth", "1", "-delete")
+    insert(agents.a, 1)
+    assert operator.type("snapshot") == Exit.OK
+    assert agents.rows(replace_all_nodes(agents)) == [1]
+
+
 def test_archive_is_restorable_after_a_restore_with_a_prepared_transaction(
     agents, operator, monkeypatch
 ):

@@ -182,6 +182,16 @@ def test_snapshot_succeeds_only_with_a_backup_of_the_primary(db, lacks):
     assert len(db.repository.list_calls("backup")) == (lacks == "nothing")
 
 
+@pytest.mark.parametrize("is_restored", [False, True])
+def test_database_that_may_still_be_discarded_does_not_claim_an_empty_archive(db, is_restored):
+    db.record = replace(db.record, is_new=True)
+    if not is_restored:
+        db.repository.stanzas, db.repository.backups = [], []
+    reply = db.step("snapshot", label="x")
+    assert ("id" in reply) == is_restored
+    assert is_restored or ("standby" in reply["error"] and not db.find("stanza-create"))
+
+
 def test_snapshot_is_taken_after_a_running_backup(db, monkeypatch):
     db.repository.statuses["backup"] = 50
     monkeypatch.setattr("time.sleep", lambda _: db.repository.statuses.clear())
