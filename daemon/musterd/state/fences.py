@@ -99,6 +99,7 @@ def _newly_confirmed(state: NodeState, before: ClusterState | None) -> set[str]:
     """Return the names of the nodes that the new view first shows as meant to stay off."""
     earlier, shown = (view.fenced_off if view else {} for view in (before, state.cluster))
     new = {name for name, _ in shown.items() - earlier.items()}
+    new.difference_update(state.cluster.unclean if state.cluster else ())  # lost again since then
     return new - {one.name for one in state.members if _is_in_pair(state, one)}
 
 

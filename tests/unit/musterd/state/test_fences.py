@@ -366,6 +366,12 @@ def test_only_a_plain_pair_starts_a_confirmed_peer(member, tie_breaker, expected
     assert to_start(seen(state, off)) == expected
 
 
+def test_old_confirmation_in_the_first_view_cancels_no_start(member):
+    alone = replace(third_unclean(NAMES[0]), quorate=False, abandoned={NAMES[2]: AT})
+    state = seen(replace(member, cluster=None), replace(alone, fenced_off={NAMES[2]: AT - 900}))
+    assert to_start(state, fences.DC_LATE) == [FENCED]
+
+
 def test_plain_pair_starts_a_confirmed_peer_whose_reboot_stays_pending(member):
     pair = replace(member, membership=replace(member.membership, members=(MEMBERS[0], MEMBERS[2])))
     lost = third_unclean(NAMES[0])
