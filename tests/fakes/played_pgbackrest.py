@@ -29,7 +29,7 @@ class Repository:
         (self.wal / "archive_status").mkdir(parents=True)
         self.stanzas, self.segments, self.histories = ["muster"], {name(1, 5)}, {}
         self.backups, self.calls, self.statuses = [], [], {}
-        self.owner = None
+        self.owner, self.lock_error = None, "Resource temporarily unavailable"
         self.info = {"db": [{"id": 1, "system-id": 7}], "archive": [{"id": "15-1"}]}
         self.add_backup(1, 5)
         places = {"config": data / "pgbackrest.conf", "data": data, "socket_directory": data}
@@ -72,7 +72,9 @@ class Repository:
         if words[-1] == "muster-owner":
             status = self.statuses.get(words[0], 0 if self.owner else 1)
             return CompletedProcess(command, status, self.owner.dumps() if self.owner else "", "")
-        return CompletedProcess(command, self.statuses.get(words[0], 0), self._answer(*words), "")
+        status = self.statuses.get(words[0], 0)
+        error = f"ERROR: [050]: unable to acquire lock: {self.lock_error}" if status == 50 else ""
+        return CompletedProcess(command, status, self._answer(*words), error)
 
     def _answer(self, verb, *arguments):
         if verb == "info":

@@ -89,7 +89,7 @@ def take_point(server: Server, label: str) -> Document:
     """Take a backup on the primary."""
     archive = _open_live_archive(server)
     # Until its first commit it can be discarded, and the archive would then refuse its successor.
-    if read_record(server).is_new and archive.read_catalog() is None:
+    if archive.read_catalog() is None and read_record(server).is_new:
         raise StepError("the database is new, and gets its first backup once a standby has joined")
     archive.create()  # the first periodic check may still be due
     backup = archive.take_backup(label)

@@ -25,8 +25,17 @@ def test_primary_takes_no_backup_into_the_archive_of_another_database(db):
 
 
 def test_running_snapshot_does_not_fail_the_check_of_the_archive(db):
-    db.repository.statuses["stanza-create"] = 50
+    db.repository.backups, db.repository.statuses["stanza-create"] = [], 50
     assert primary.back_up(db.server)
+    assert not db.repository.list_calls("backup"), "a second full backup could expire the snapshot"
+
+
+@pytest.mark.parametrize("verb", ["stanza-create", "backup"])
+def test_lock_that_cannot_be_created_fails_the_check_of_the_archive(db, monkeypatch, verb):
+    db.repository.backups, db.repository.lock_error = [], "Permission denied"
+    db.repository.statuses[verb] = 50
+    monkeypatch.setattr("time.sleep", lambda _: db.repository.statuses.clear())
+    assert not primary.back_up(db.server)
 
 
 def test_backup_follows_a_checkpoint_and_uses_the_current_retention(db):

@@ -192,6 +192,12 @@ def test_database_that_may_still_be_discarded_does_not_claim_an_empty_archive(db
     assert is_restored or ("standby" in reply["error"] and not db.find("stanza-create"))
 
 
+def test_snapshot_leaves_the_prefix_of_another_stanza_alone(db):
+    db.repository.stanzas = ["main"]
+    assert "another pgBackRest stanza" in db.step("snapshot", label="x")["error"]
+    assert not db.find("stanza-create")
+
+
 def test_snapshot_is_taken_after_a_running_backup(db, monkeypatch):
     db.repository.statuses["backup"] = 50
     monkeypatch.setattr("time.sleep", lambda _: db.repository.statuses.clear())
