@@ -89,12 +89,13 @@ locals {
 
   # cloud-init writes its files once and syncs none, so an early power cut would leave them empty for good.
   # The manifest outlives the package: a member from which muster was removed must not install it again.
-  rewrite_files = "[ -e /usr/sbin/musterd ] || [ -e /etc/muster-image.json ] || [ -e ${local.install_folder}/started ] || (cd /var/lib/cloud/instance/sem && rm -f config_write_files* config_runcmd)"
+  rewrite_files = "[ -e /usr/sbin/musterd ] || [ -e /etc/muster-image.json ] || [ -e ${local.install_folder}/started ] || (cd /var/lib/cloud/instance/sem && rm -f config_write_files* config_runcmd config_ssh config_apt_configure)"
 
   # The beginning of these lists in the cloud-config. The spec's file belongs to the group musterd.
   install_steps = merge([
     for settings in local.install_settings : {
-      bootcmd = [["groupadd", "--force", "--system", "musterd"], ["sh", "-c", local.rewrite_files]]
+      # Debian 12's cloud-init fails at every boot if a power cut has emptied its record of the host name.
+      bootcmd = [["sync", "--file-system", "/etc", "/var"], ["groupadd", "--force", "--system", "musterd"], ["sh", "-c", local.rewrite_files]]
       write_files = [
         { path = "${local.install_folder}/settings", content = join("", [for name, value in settings : "${name}='${value}'\n"]) },
         { path = "${local.install_folder}/SHA256SUMS", content = join("", [for name, sum in local.checksums : "${sum}  ${name}\n"]) },

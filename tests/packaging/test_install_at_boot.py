@@ -102,7 +102,9 @@ def test_generated_files_are_synced_while_the_installation_runs(tmp_path):
 def test_cloud_init_writes_its_files_again_only_until_they_are_synced(tmp_path, state):
     done = tmp_path / "var/lib/cloud/instance/sem"
     done.mkdir(parents=True)
-    modules = {"config_write_files", "config_runcmd", "config_disk_setup"}
+    modules = {
+        f"config_{x}" for x in ("write_files", "runcmd", "ssh", "apt_configure", "disk_setup")
+    }
     for name in modules:
         (done / name).touch()
     if state == "started":

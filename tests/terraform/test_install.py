@@ -55,8 +55,8 @@ async def test_stock_image_is_kept_and_a_new_package_is_rolled(region, aws, tmp_
     report = checker.check(user_data.encode(), "user data", checker.Given(), as_user_data=True)
     assert (report.valid, [*report.problems]) == (True, [])
     config = yaml.safe_load(user_data)
-    assert [each[0] for each in config["bootcmd"][:3]] == ["groupadd", "sh", "sh"]
-    assert config["bootcmd"][3:] == ["own"]
+    assert [each[0] for each in config["bootcmd"][:4]] == ["sync", "groupadd", "sh", "sh"]
+    assert config["bootcmd"][4:] == ["own"]
     files = {each["path"].rpartition("/")[2]: each for each in config["write_files"]}
     assert {"own", "muster.toml"} < files.keys()
     [bucket] = (await aws.call("s3", "list_buckets"))["Buckets"]

@@ -97,7 +97,7 @@ def assert_complete(lab):
     assert said(lab, "1", "find", *GENERATED.split(), *empty) == ""
     lab.run("1", "nginx", "-t")
     wait_until(lab, lambda: status(lab, "1").get("phase") == "waiting", "it awaits its peers")
-    for unit in (AGENT_UNIT, "musterd", "pcsd", "logrotate.timer"):
+    for unit in (AGENT_UNIT, "musterd", "pcsd", "ssh", "logrotate.timer"):
         lab.run("1", "systemctl", "is-active", unit)
 
 
