@@ -99,7 +99,9 @@ def _newly_confirmed(state: NodeState, before: ClusterState | None) -> set[str]:
     """Return the names of the nodes that the new view first shows as meant to stay off."""
     earlier, shown = (view.fenced_off if view else {} for view in (before, state.cluster))
     new = {name for name, _ in shown.items() - earlier.items()}
-    new.difference_update(state.cluster.unclean if state.cluster else ())  # lost again since then
+    # A Pacemaker that has just started shows all nodes as unclean, until it knows the DC.
+    if state.cluster is not None and state.cluster.dc:
+        new -= state.cluster.unclean  # lost again since then
     return new - {one.name for one in state.members if _is_in_pair(state, one)}
 
 

@@ -372,6 +372,15 @@ def test_old_confirmation_in_the_first_view_cancels_no_start(member):
     assert to_start(state, fences.DC_LATE) == [FENCED]
 
 
+@pytest.mark.parametrize("has_earlier_view", [False, True])
+def test_view_without_a_dc_causes_no_start_of_a_confirmed_node(member, has_earlier_view):
+    starting = replace(third_unclean(NAMES[0]), quorate=False, dc="")
+    history = replace(starting, abandoned={NAMES[2]: AT}, fenced_off={NAMES[2]: AT - 900})
+    joined = replace(cluster(*NAMES[:2]), fenced_off=history.fenced_off)
+    state = replace(member, cluster=starting if has_earlier_view else None)
+    assert to_start(seen(seen(state, history), joined), fences.DC_LATE) == []
+
+
 def test_plain_pair_starts_a_confirmed_peer_whose_reboot_stays_pending(member):
     pair = replace(member, membership=replace(member.membership, members=(MEMBERS[0], MEMBERS[2])))
     lost = third_unclean(NAMES[0])
