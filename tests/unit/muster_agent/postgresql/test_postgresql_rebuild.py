@@ -310,6 +310,7 @@ def test_replaced_data_goes_first_unless_its_generation_is_unknown_or_over(membe
     storage.set_generation(b, "older")
     assert [copy(members, b), copy(members, b)] == ["", ""]
     older, redundant = kept(b)
+    (redundant / "mark").touch()  # its name can be used again within the same second
     of_a_former_release = b.directory / "replaced-20260101T000000Z"
     of_a_former_release.mkdir()
     assert replaced.describe(b).endswith("MiB in replaced-*")
@@ -317,7 +318,7 @@ def test_replaced_data_goes_first_unless_its_generation_is_unknown_or_over(membe
     members.run("touch", b.data / "own")
     assert copy(members, b) == ""
     assert kept(b)[:2] == [of_a_former_release, older]
-    assert not redundant.exists()
+    assert not (redundant / "mark").exists()
     assert (kept(b)[2] / "own").exists()
     assert code(replaced.describe(b)) == messages.REPLACED_DATA.code
 
