@@ -119,6 +119,7 @@ def test_the_roles_allow_all_that_nodes_and_runbook_call(lab, nodes):
 
 def test_broken_image_stops_after_one_node(lab, tofu, nodes):
     cluster, launched = uuid(lab), len(lab.nodes())
+    began = lab.calls()[-1].at  # the test of the roles provokes a denial
     tofu.variables["image_id"] = lab.broken_image("nginx.service")
     tofu.apply()
     wait_until(lab, lambda: len(lab.nodes()) > launched, "a node is launched")
@@ -132,7 +133,7 @@ def test_broken_image_stops_after_one_node(lab, tofu, nodes):
 
     wait_until(lab, lambda: list_errors() == ["scaling-roll-stopped"], "only that error stays", 300)
     assert_serves(lab, cluster, after)
-    assert {call.action for call in lab.calls() if call.outcome in DENIED} == set()
+    assert [call for call in lab.calls() if call.outcome in DENIED and call.at > began] == []
 
 
 def test_destroy_leaves_nothing(lab, tofu):
