@@ -169,9 +169,7 @@ def _change_voters(server: Server, before: View, record: Record, wanted: Voters)
 def back_up(server: Server) -> bool:
     """Checkpoint after a promotion, apply the login, and back up. Return True if all succeeded."""
     view = server.pacemaker.read()
-    timeline = server.state().replayed.timeline
-    if server.query("SELECT timeline_id FROM pg_control_checkpoint()") != [[str(timeline)]]:
-        server.query("CHECKPOINT", timeout=None)
+    server.checkpoint_promotion()
     if view.record is None or view.record.is_new:
         return False
     problem = ""

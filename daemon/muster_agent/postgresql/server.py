@@ -185,6 +185,15 @@ class Server:
         """Return True if this is a live process of the server."""
         return processes.is_server(pid, self.resource, self.data)
 
+    def checkpoint_promotion(self) -> None:
+        """On the primary: checkpoint, unless its timeline has a checkpoint. Raises StepError.
+
+        pgBackRest refuses a backup until then, and PostgreSQL can take minutes for its own.
+        """
+        timeline = self.state().replayed.timeline
+        if self.query("SELECT timeline_id FROM pg_control_checkpoint()") != [[str(timeline)]]:
+            self.query("CHECKPOINT", timeout=None)
+
     def reload(self) -> None:
         """Have a running server read its configuration."""
         self._signal(signal.SIGHUP)

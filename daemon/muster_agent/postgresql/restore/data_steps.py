@@ -281,6 +281,8 @@ def _open_live_archive(server: Server) -> Archive:
     archive = configuration.archive(server)
     if archive is None or not server.markers.read_mode().is_serving:
         raise StepError(f"{server.node} is not the primary")
+    with suppress(StepError):  # a restore may need no backup, and a backup reports its own failure
+        server.checkpoint_promotion()
     return archive
 
 

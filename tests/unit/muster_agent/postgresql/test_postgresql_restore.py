@@ -113,6 +113,20 @@ def test_snapshot_before_the_archives_first_check_is_restorable(
     assert agents.rows(replace_all_nodes(agents)) == [1]
 
 
+def test_snapshot_directly_after_a_promotion_is_restorable(agents, operator, monkeypatch):
+    monkeypatch.setattr("muster_agent.postgresql.primary.back_up", lambda _: True)  # it is late
+    agents.commit(agents.a, 1)
+    # PostgreSQL spreads its own checkpoint after the promotion, at 0.1 s for each changed page.
+    agents.a.query(
+        "CREATE TABLE public.pages WITH (fillfactor = 10) AS SELECT generate_series(1, 2000)"
+    )
+    agents.commit(agents.a, 2)
+    assert agents.act(agents.a, "demote") == 0
+    operator.node = elect(agents, agents.b, agents.c).node
+    assert operator.type("snapshot") == Exit.OK
+    assert agents.rows(replace_all_nodes(agents)) == [1, 2]
+
+
 def test_archive_is_restorable_after_a_restore_with_a_prepared_transaction(
     agents, operator, monkeypatch
 ):

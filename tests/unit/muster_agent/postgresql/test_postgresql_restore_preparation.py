@@ -165,6 +165,17 @@ def test_older_way_back_suffices_if_the_rejected_backup_cannot_be_replaced(db):
     assert BACKUP in db.reply["checks"][-1]
 
 
+def test_snapshot_follows_the_checkpoint_of_a_promotion(db):
+    assert "id" in db.step("snapshot", label="x")
+    assert db.has_sequence("CHECKPOINT", "backup --type")
+
+
+def test_way_back_follows_the_checkpoint_of_a_promotion(db):
+    db.repository.segments.add(name(1, 8))
+    db.prepare()
+    assert db.has_sequence("CHECKPOINT", "backup --type")
+
+
 def test_no_copy_is_kept_without_a_way_back(db):
     db.repository.segments.add(name(1, 8))
     db.fail("backup --type")
