@@ -347,7 +347,8 @@ def promotion_on_a_full_volume_ends_before_its_timeline(servers):
     timeline = servers["b"].state().replayed.timeline
     servers["a"].kill()
     servers.fill_volume("b")
-    servers["b"].request_promotion()
+    with suppress(StepError):  # the server can end before it has answered
+        servers["b"].request_promotion()
     await_end(servers, "b", "pg_wal/xlogtemp")
     assert not [*(servers["b"].data / "pg_wal").glob(f"{timeline + 1:08X}*")]
 
