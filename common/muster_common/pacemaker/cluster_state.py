@@ -317,8 +317,12 @@ def _abandoned(root: Element, events: list[FenceEvent]) -> dict[str, float]:
     resources, which that DC still expects to be down from an earlier fence (seen with 2.1.5).
     """
     now, states = crm_mon.last_update(root), node_states(root)
+    done = (each for each in events if each.status == "success" and each.action != "on")
+    ended = dict(sorted((each.target, parse_timestamp(each.completed)) for each in done))
 
     def is_abandoned(event: FenceEvent) -> bool:
+        if 0 < parse_timestamp(event.completed) <= ended.get(event.target, 0):
+            return False  # a later fence or confirmation has ended that loss
         if states.get(event.target) is NodeCondition.OFFLINE:
             is_orphaned = states.get(event.origin) is not NodeCondition.ONLINE
             return event.status == "pending" and is_orphaned

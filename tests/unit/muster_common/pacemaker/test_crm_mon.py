@@ -156,6 +156,15 @@ def test_node_that_was_not_rebooted_is_not_to_be_started(event: str) -> None:
     assert fenced(event) == {}
 
 
+def failure_and_success(action, minute, target=SECOND):
+    """Return a reboot that failed in minute 5, and another event that succeeded."""
+    return (
+        'action="reboot" status="failed" completed="2026-11-22 09:05:00Z"/>'
+        f'<fence_event target="{target}" action="{action}" status="success"'
+        f' completed="2026-11-22 09:0{minute}:00Z"'
+    )
+
+
 @pytest.mark.parametrize(
     ("event", "change", "abandoned"),
     [
@@ -169,6 +178,11 @@ def test_node_that_was_not_rebooted_is_not_to_be_started(event: str) -> None:
         ('action="reboot" status="pending" origin="lost"', CLEANLY_OFFLINE | ALONE, True),
         ('action="reboot" status="failed" origin="lost"', CLEANLY_OFFLINE | ALONE, False),
         (f'action="reboot" status="pending" origin="{FIRST}"', CLEANLY_OFFLINE, False),
+        (failure_and_success("reboot", minute=6), ALONE, False),
+        (failure_and_success("off", minute=6), ALONE, False),
+        (failure_and_success("off", minute=4), ALONE, True),  # lost again since then
+        (failure_and_success("on", minute=6), ALONE, True),
+        (failure_and_success("off", minute=6, target=FIRST), ALONE, True),
     ],
 )
 def test_a_fence_that_nobody_will_repeat_is_abandoned(
