@@ -138,6 +138,16 @@ def test_good_backup_expires_the_older_ones_with_their_wal(agents, repository, m
 
 
 @pytest.mark.long
+def test_first_check_keeps_a_snapshot_that_overtakes_it(agents, repository):
+    a, snapshots = agents.a, []
+    own = configuration.archive(replace(a, options=replace(a.options, archive_retention=1)))
+    agents.members.run("find", repository, "-mindepth", "1", "-delete")
+    own.maintain(verify=lambda: snapshots or snapshots.append(own.take_backup("mine")))
+    assert snapshots[0] in own.read_catalog().backups
+    assert snapshots[0].is_full
+
+
+@pytest.mark.long
 @pytest.mark.timeout(900)
 @pytest.mark.parametrize("fault", ["gap", "last segment", "page"])
 @pytest.mark.usefixtures("sandbox")

@@ -105,7 +105,7 @@ def test_fetched_segment_is_durable_before_the_server_sees_it(played):
 @pytest.mark.parametrize(
     ("ages", "kinds"),
     [
-        ({}, ["full"]),
+        ({}, ["diff"]),  # pgBackRest makes the first one a full backup
         ({"full": 0}, []),
         ({"full": 1.1}, ["diff"]),
         ({"full": 6, "diff": 0}, []),
@@ -119,12 +119,12 @@ def test_backups_follow_the_schedule(played, ages, kinds):
     assert played.maintain() == (kinds, [])
 
 
-def test_empty_archive_gets_a_full_backup_and_reports_its_timelines(played):
+def test_empty_archive_gets_a_backup_and_reports_its_timelines(played):
     seen = []
     played.archive.maintain(seen.append)
     assert [catalog.highest for catalog in seen] == [1]
     played.stanzas, played.backups = [], []
-    assert played.maintain() == (["full"], [])
+    assert played.maintain() == (["diff"], [])
 
 
 @pytest.mark.parametrize(
