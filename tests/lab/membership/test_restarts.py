@@ -2,7 +2,7 @@
 
 import pytest
 
-from grown import assert_one_cluster
+from grown import assert_one_cluster, whole
 from guides import read_task
 from kinds.web import TRIO13
 from observe import decisions, ids, status, stops, wait_for
@@ -34,7 +34,8 @@ def test_stopped_member_is_left_alone_and_rejoins_with_a_blank_root_volume(clust
 @pytest.mark.soak
 @pytest.mark.destructive
 def test_member_restored_from_before_the_last_admission_follows_its_peers(cluster):
-    lab, restored = cluster.lab, cluster.others(cluster.dc())[0].instance_id
+    lab, dc = cluster.lab, cluster.dc()
+    restored = cluster.others(dc)[0].instance_id
     lab.stop(restored)
     snapshot = lab.snapshot(restored, "before")
     lab.start_node(restored)
@@ -43,5 +44,6 @@ def test_member_restored_from_before_the_last_admission_follows_its_peers(cluste
     lab.stop(restored)
     lab.replace_root(restored, snapshot)
     lab.start_node(restored)
+    whole(cluster, dc)  # it fences the restored member if its Pacemaker cannot stop
     wait_for(lab, "formed", [restored])
     assert_one_cluster(cluster)
