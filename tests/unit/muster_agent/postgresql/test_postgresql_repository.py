@@ -2,6 +2,7 @@
 
 import os
 from pathlib import Path
+from subprocess import CompletedProcess
 
 import pytest
 
@@ -192,4 +193,12 @@ def test_failed_push_or_backup_is_an_error(played):
     with pytest.raises(ArchiveError):
         played.archive.fill_gaps(played.archive.read_catalog(), History(1))
     with pytest.raises(ArchiveError):
+        played.archive.take_backup("")
+
+
+def test_killed_first_backup_is_not_blamed_on_its_change_of_type(played, monkeypatch):
+    warning = "WARN: no prior backup exists, diff backup has been changed to full\n"
+    monkeypatch.setattr(played.archive, "require_own", lambda: None)
+    monkeypatch.setattr(played.archive, "_run", lambda *_: CompletedProcess([], 137, "", warning))
+    with pytest.raises(ArchiveError, match="pgbackrest exited 137"):
         played.archive.take_backup("")
