@@ -94,6 +94,10 @@ def history(cluster):
 @pytest.mark.parametrize("control", [False, pytest.param(True, marks=pytest.mark.soak)])
 def test_slow_stop_of_outside_work_leaves_one_writer(cluster, control):
     holder, names = deploy(cluster, OUTSIDE, SHORT_STOP + BLOCK, control=control)
+    if control:  # the work of a stopping twin is suspect if it is younger than the unit
+        cluster.run(holder, f"pcs constraint location scope prefers {holder}=100")
+        cluster.run(holder, "pcs resource restart scope")
+        assert holder_of(cluster, "scope") == holder
     tune(cluster, holder, flush=600)
     with one_writer(cluster.lab, patterns(names)):
         evacuate(cluster, holder)
