@@ -173,7 +173,7 @@ def test_an_unarmed_node_is_not_assumed_reset(cluster):
         lab.run(node, "rm", "/dev/muster-watchdog")  # until its next boot
         lab.run(node, "/usr/libexec/muster/muster-watchdog", "release")
         cluster.until(lambda: messages.MEMBERS_UNARMED.code in codes(lab, holder), "status warns")
-        assert not fallback.is_armed(lab, holder)
+        cluster.until(lambda: not fallback.is_armed(lab, holder), "the feeder disarms")
 
         began = time.time()
         lab.run(node, "touch", tenures.STUCK)
