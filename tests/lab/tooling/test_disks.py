@@ -21,7 +21,8 @@ def run(lab, script):
 
 
 def boot_and_mount(lab, previous=None):
-    wait_until(lab, lambda: lab.node(NODE).leader not in (None, previous), "a new boot", 60)
+    # pcsd can hang on SIGTERM, and then delays a clean reboot for its stop timeout of 90 s.
+    wait_until(lab, lambda: lab.node(NODE).leader not in (None, previous), "a new boot", 120)
     lab.wait_boot()
     run(lab, f"mount /dev/nvme1n1 {VOLUME}")
 
