@@ -80,6 +80,7 @@ def found_despite_obstacles(cluster, outsider):
         "--multi-attach-enabled "
         "--tag-specifications ResourceType=volume,Tags=[{Key=muster:cluster,Value=disks}]",
     )["VolumeId"]
+    ec2(lab, f"wait volume-available --volume-ids {volume}")
     for node in ids([first, outsider]):
         ec2(lab, f"attach-volume --volume-id {volume} --instance-id {node} --device /dev/sdf")
     cluster.run(first, f"mkfs.ext4 -q {device(volume)}; echo vol0other > {SERIAL}")

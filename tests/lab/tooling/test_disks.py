@@ -66,7 +66,9 @@ class TestRealDisks:
         with own_lab("power", with_muster=False, extra=("xfsprogs",)) as lab:
             [node] = lab.launch(1, data_disk=True)
             created = lab.aws("ec2", "create-volume", "--size=1", "--availability-zone", node.zone)
-            ids = ("--volume-id", json.loads(created.stdout)["VolumeId"], "--instance-id")
+            volume = json.loads(created.stdout)["VolumeId"]
+            lab.aws("ec2", "wait", "volume-available", "--volume-ids", volume)
+            ids = ("--volume-id", volume, "--instance-id")
             lab.aws("ec2", "attach-volume", "--device=/dev/sdf", *ids, node.instance_id)
             run(lab, "until [ -b /dev/nvme1n1 ]; do sleep 0.1; done; mkfs.ext4 -q /dev/nvme1n1")
             boot_and_mount(lab)
