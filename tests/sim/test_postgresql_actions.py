@@ -202,6 +202,29 @@ def test_demoted_server_that_hangs_after_its_last_checkpoint_returns_as_a_standb
     scene.wait(lambda: scene.a.postmaster not in {None, server})
 
 
+@pytest.mark.parametrize("is_lost_first", [True, False], ids=["before", "after"])
+@halted
+def test_election_waits_for_a_demoted_server_that_waits_for_its_archive(scene, is_lost_first):
+    server = scene.a.postmaster
+    server.end = lambda why, end=server.end: end(why) if why == "killed" else None
+    if is_lost_first:
+        crash(scene, "c")
+    scene.act("a", "demote", candidate="b")
+    if not is_lost_first:
+        crash(scene, "c")
+    assert scene.act("b", "promote") == ocf.SUCCESS
+    assert scene.a.database.is_prefix_of(scene.b.database)
+
+
+@halted
+def test_election_gives_up_on_a_demoted_server_that_does_not_return(scene):
+    scene.act("a", "demote", candidate="b")
+    scene.act("a", "stop")
+    crash(scene, "c")
+    assert scene.act("b", "promote") == ocf.ERR_GENERIC
+    assert scene.b.postmaster.is_in_recovery
+
+
 @halted
 def test_primary_without_two_standbys_gets_the_time_for_its_last_checkpoint(scene):
     scene["c"].stop(10)

@@ -29,6 +29,7 @@ from muster_agent.postgresql.server import Server, State
 from muster_common.records import keeper
 
 _PATIENCE = 10.0  # seconds for a holder that is online to answer
+_RETURN = 30.0  # seconds for a demoted primary, which waits for its archive before it restarts
 _INQUIRY = 90.0  # seconds if a server has to read its position from its WAL
 _CATCH_UP = 2.0  # seconds between two checks that a candidate can get the WAL that it lacks
 _UNHINDERED = 0.3  # seconds in which a server leaves recovery, unless its replay waits
@@ -269,7 +270,9 @@ def _gather(
             if storage.is_diverged(server):
                 answers = {name: each for name, each in answers.items() if name == node}
             known = combine(server, record, queried, answers)
-        is_late = server.runtime.monotonic() > began + (_INQUIRY if awaited else _PATIENCE)
+        is_returning = record.primary in view.online and record.primary not in known
+        patience = _INQUIRY if awaited else _RETURN if is_returning else _PATIENCE
+        is_late = server.runtime.monotonic() > began + patience
         missing = obstacles(pacemaker, view, record, known)
         # The override gives up only on those that do not answer.
         is_early = awaited and not is_late and rules.missing_holders(record, node, known)
