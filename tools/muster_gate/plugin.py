@@ -82,6 +82,7 @@ class Recorder:
 
     def __init__(self, todo: Path) -> None:
         self._todo = todo
+        self._unsuccessful: dict[str, str] = {}  # outcomes by test
 
     @pytest.hookimpl(wrapper=True)
     def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> Generator[None]:
@@ -105,8 +106,14 @@ class Recorder:
             unrestored=str(dict(notes).get("unrestored", "")),
         ).append_to(self._todo.with_suffix(".jsonl"))
         if outcome != PASSED:
-            sections = "".join(f"--- {title}\n{text}\n" for title, text in report.sections)
-            with self._todo.with_suffix(f".{outcome}").open("a", encoding="utf-8") as file:
-                file.write(
-                    f"=== {report.nodeid} ({report.when})\n{report.longreprtext}\n{sections}"
-                )
+            self._unsuccessful[report.nodeid] = outcome
+            self._write_details(report, report.sections)
+        elif report.when == "teardown" and report.nodeid in self._unsuccessful:
+            # Fixtures print the logs of their servers at their end.
+            self._write_details(report, [*report.get_sections("Captured stdout teardown")])
+
+    def _write_details(self, report: pytest.TestReport, sections: list[tuple[str, str]]) -> None:
+        output = "".join(f"--- {title}\n{text}\n" for title, text in sections)
+        path = self._todo.with_suffix(f".{self._unsuccessful[report.nodeid]}")
+        with path.open("a", encoding="utf-8") as file:
+            file.write(f"=== {report.nodeid} ({report.when})\n{report.longreprtext}\n{output}")

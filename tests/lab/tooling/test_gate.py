@@ -102,6 +102,21 @@ def test_b(shared): interrupt_once()
     assert gate()[0] == 0
 
 
+def test_failure_keeps_the_logs_that_its_fixtures_print_at_their_end():
+    commit("""
+@pytest.fixture
+def server(request):
+    yield
+    print("log of", request.node.name)
+def test_a(server): assert False
+def test_b(server): pass
+""")
+    gate()
+    [details] = Path("build").glob("*/*/subject-no-nodes.failed")
+    assert "log of test_a" in details.read_text()
+    assert "log of test_b" not in details.read_text()
+
+
 @pytest.mark.parametrize(
     "tests",
     [
