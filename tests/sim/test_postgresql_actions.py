@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import configuration, primary, storage
+from muster_agent.postgresql import configuration, election, primary, storage
 from muster_agent.postgresql.jobs import Task
 from muster_agent.postgresql.pacemaker import HOLDING, NEVER, OVERRIDE, REPLICA, UNUSABLE
 from muster_agent.postgresql.rules import Voters
@@ -223,6 +223,25 @@ def test_election_gives_up_on_a_demoted_server_that_does_not_return(scene):
     crash(scene, "c")
     assert scene.act("b", "promote") == ocf.ERR_GENERIC
     assert scene.b.postmaster.is_in_recovery
+
+
+@pytest.mark.parametrize("ahead", ["a", "c"])
+@halted
+def test_candidate_gives_way_to_a_closed_holder_without_waiting_for_the_primary(scene, ahead):
+    begin_batch(scene)
+    leave_behind(scene, "b")
+    if ahead == "a":
+        crash(scene, "c")
+    else:
+        restart_closed(scene, "c")
+    scene["a"].kill()
+    scene.act("a", "stop")
+    scene.act(ahead, "start" if ahead == "a" else "monitor")
+    scene.kernel.sleep(8)
+    began = scene.kernel.now
+    assert scene.act("b", "promote") == ocf.ERR_GENERIC
+    assert scene.kernel.now - began < election._RETURN
+    assert scene.act(ahead, "promote") == ocf.SUCCESS
 
 
 @halted

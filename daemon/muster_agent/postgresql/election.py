@@ -257,7 +257,7 @@ def _gather(
         view, record, queried, astray = _ask_by_newest_record(server, question)
         if storage.is_diverged(server):  # without holders, it needs force and a new generation
             record = replace(record, voters=rules.Voters())
-        known, awaited = queried, set[str]()
+        known, awaited, answers = queried, set[str](), dict[str, Position]()
         if rules.missing_holders(record, node, queried):
             publishers = _find_publishers(server, pacemaker, view, record) - queried.keys()
             if publishers:
@@ -271,7 +271,8 @@ def _gather(
                 answers = {name: each for name, each in answers.items() if name == node}
             known = combine(server, record, queried, answers)
         is_returning = record.primary in view.online and record.primary not in known
-        patience = _INQUIRY if awaited else _RETURN if is_returning else _PATIENCE
+        has_rival = answers.keys() - known.keys()  # a holder that is ahead waits for this refusal
+        patience = _INQUIRY if awaited else _RETURN if is_returning and not has_rival else _PATIENCE
         is_late = server.runtime.monotonic() > began + patience
         missing = obstacles(pacemaker, view, record, known)
         # The override gives up only on those that do not answer.
