@@ -166,9 +166,6 @@ class Comparison:
 class Stage(IntEnum):
     """The order of a plan's commands: an element must exist before another one refers to it."""
 
-    # A fencer that reads a new agent's metadata misses the end of another device's action, which
-    # then times out (Pacemaker before 2.1.8).
-    NEW_FENCE_AGENT = auto()
     BUNDLE = auto()
     ELEMENT = auto()  # primitives, and everything that refers to no other element
     ORDER = auto()  # of a group's members

@@ -28,7 +28,7 @@ class PcsRefusedError(HelperError):
     def __init__(self, words: Arguments, output: str) -> None:
         command = " ".join(("pcs", *words[:4]))
         super().__init__(PCS_REFUSED(command=command).because(output), refused=False)
-        self.output = output
+        self.command, self.output = command, output
 
 
 def run(

@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
+from itertools import filterfalse
 from xml.etree import ElementTree
 
 from muster_common import data_directories
@@ -37,6 +38,9 @@ from muster_spec.tables.data import stores
 
 _TIMEOUT = 300.0  # seconds each; typically 1
 _UPDATE = ("resource", "update")
+# A device without its level could fence alone. Also, before Pacemaker 2.1.8, a fencer that reads a
+# new agent's metadata misses the end of an action that an earlier command has caused.
+_FENCING = {("stonith", "create"), ("stonith", "level")}
 _MARK_TIMEOUT = 10.0  # seconds
 
 
@@ -84,23 +88,7 @@ def _apply(found: Snapshot, params: ApplyParams) -> Done:
             pcs_tokens.authorize_device(host, device)
     commands = _modify_volumes(host, plan.commands)
     while_running = [command for command in commands if not command.restart]
-    in_cib = [*filter(prediction.changes_cib, while_running)]
-    # A new store must not start before its constraints exist, nor a mount before its agent's check.
-    mounts = {
-        name
-        for copy, each in data_ledger.read_bindings(found.cib).items()
-        for name in stores.list_needed_ids(each.store, copy)
-    }
-    has_store = any(
-        data_directories.AGENT in words or (words[:2] == _UPDATE and words[2] in mounts)
-        for words in (command.argv for command in in_cib)
-    )
-    as_one = in_cib if has_store or len(in_cib) == len(while_running) > offline.MANY else []
-    if as_one:
-        _run_as_one(found, as_one)
-    for command in while_running:
-        if command not in as_one:
-            _run(host, command, after)
+    _run_while_running(found, while_running, after)
     while_stopped = commands[len(while_running) : -1]  # the last one starts it again
     if while_stopped:
         with full_restart.around(found.again()) as deaf:
@@ -129,12 +117,51 @@ def _modify_volumes(host: Host, commands: Sequence[PlannedCommand]) -> list[Plan
     return [command for command in commands if command.program != grow_disks.PROGRAM]
 
 
-def _run_as_one(found: Snapshot, commands: list[PlannedCommand]) -> None:
-    """Run the commands on a copy, and load the result: one by one they would take too long."""
-    host = found.host
-    changed = prediction.applied(
-        host, found.cib, commands, lambda words: host.say(command_line(("pcs", *words)))
+def _run_while_running(
+    found: Snapshot, commands: list[PlannedCommand], after: ElementTree.Element
+) -> None:
+    in_cib = [*filter(prediction.changes_cib, commands)]
+    as_one: list[PlannedCommand] = []
+    if _has_store(found, in_cib) or len(in_cib) == len(commands) > offline.MANY:
+        as_one = in_cib
+    elif any(command.argv[:2] in _FENCING for command in in_cib):
+        # The change may rely on replaced agents, which begin a plan, or on a quorum device.
+        first = max((n + 1 for n, each in enumerate(commands) if each.program != "pcs"), default=0)
+        leading = [*commands[:first], *filterfalse(prediction.changes_cib, commands[first:])]
+        for command in leading:
+            _run(found.host, command, after)
+        found = found.again() if leading else found
+        commands = as_one = [*filter(prediction.changes_cib, commands[first:])]
+    if as_one:
+        _run_as_one(found, as_one)
+    for command in commands:
+        if command not in as_one:
+            _run(found.host, command, after)
+
+
+def _has_store(found: Snapshot, commands: Sequence[PlannedCommand]) -> bool:
+    # A new store must not start before its constraints exist, nor a mount before its agent's check.
+    mounts = {
+        name
+        for copy, each in data_ledger.read_bindings(found.cib).items()
+        for name in stores.list_needed_ids(each.store, copy)
+    }
+    return any(
+        data_directories.AGENT in words or (words[:2] == _UPDATE and words[2] in mounts)
+        for words in (command.argv for command in commands)
     )
+
+
+def _run_as_one(found: Snapshot, commands: list[PlannedCommand]) -> None:
+    """Run the commands on a copy, and load the result."""
+    host = found.host
+    try:
+        changed = prediction.applied(
+            host, found.cib, commands, lambda words: host.say(command_line(("pcs", *words)))
+        )
+    except offline.PcsRefusedError as error:  # its advice is for a founding
+        problem = PLAN_COMMAND_FAILED(command=error.command).because(error.output)
+        raise HelperError(problem, refused=False) from error
     for problem in data.find_missing_volumes(host, changed, found.cib):
         refuse(problem)
     tools = live.Tools(host.run, _TIMEOUT)

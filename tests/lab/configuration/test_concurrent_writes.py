@@ -37,6 +37,8 @@ def test_changes_and_deletions_never_replace_the_configuration(cluster, kind):
     dc = cluster.dc()
     before = count_replacements(cluster.lab, dc.instance_id)
     commands = {
+        # First, because the others restart the main device: see test_new_fence_agent.py.
+        "stonith create spare fence_dummy pcmk_host_list=none": 'id="spare"',
         f"resource create one {DUMMY} --group extra": 'id="one"',
         f"resource create two {DUMMY}": 'id="two"',
         "resource update one fake=changed": 'value="changed"',
@@ -47,7 +49,6 @@ def test_changes_and_deletions_never_replace_the_configuration(cluster, kind):
         "constraint colocation add extra with two-clone id=together": 'id="together"',
         f"node utilization {dc.hostname} cpu=74": 'value="74"',
         "stonith update fence-demo pcmk_action_limit=75": 'value="75"',
-        "stonith create spare fence_dummy pcmk_host_list=none": 'id="spare"',
     }
     cluster.lab.run(dc.instance_id, "python3", "-Ic", RACE, *commands, timeout=300)
     changed = cluster.run(dc, "cibadmin --query --scope configuration")

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from muster_common import lease
 from muster_common.messages.fallback import FALLBACK_UNSAFE
 from muster_common.messages.message import Problem
-from muster_common.model.config_diff import Owner, PcsCommand, Place, Stage
+from muster_common.model.config_diff import Owner, PcsCommand, Place
 from muster_common.pacemaker import fallback
 from muster_spec.cib.pcs import scalar
 from muster_spec.cib.tracked import Fragment, Reading, read_pairs
@@ -59,8 +59,7 @@ class WatchdogDevice(PrimitiveTable):
             name = watchdog_device(spec)
             words = (*stonith.words(_OPTIONS), *stonith.OPERATIONS)
             argv = ("stonith", "create", name, fallback.AGENT, *words)
-            why, owner = stonith.reasons(_OPTIONS), Owner("stonith", name)
-            yield PcsCommand(argv, why, owner, Stage.NEW_FENCE_AGENT)
+            yield PcsCommand(argv, stonith.reasons(_OPTIONS), Owner("stonith", name))
 
     def owns(self, owner: Owner, sides: Sides) -> bool:
         return owner == Owner("stonith", watchdog_device(sides.spec))

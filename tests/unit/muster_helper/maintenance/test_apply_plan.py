@@ -1,6 +1,7 @@
 """`compare` and `apply`: diff a formed cluster with the spec on disk, and apply exactly that."""
 
 from dataclasses import replace
+from itertools import pairwise
 from pathlib import Path
 
 import pytest
@@ -11,6 +12,7 @@ from muster_common.errors import HelperError
 from muster_common.host.runner import RunResult
 from muster_common.messages.cluster.files import CLUSTER_DIFFERS, SPEC_CHANGED
 from muster_common.messages.cluster.running import (
+    PLAN_COMMAND_FAILED,
     PLAN_INCOMPLETE,
     PLAN_OUTDATED,
     RESTART_NOT_ALLOWED,
@@ -20,11 +22,21 @@ from muster_common.model.config_diff import Place
 from muster_common.pacemaker.transition import Action
 from muster_helper.bootstrap.build_cib import build
 from muster_helper.bootstrap.write_cluster_files import lay
+from muster_helper.cluster import pcs_tokens
 from muster_helper.maintenance import database_handover
 from muster_helper.maintenance.apply_plan import apply
 from muster_helper.maintenance.diff_config import compare
 from muster_spec.protocol.helper_protocol import ApplyParams, CompareParams
 from refused import failed, refused
+
+SECOND_DEVICE = f"""
+[[stonith]]
+id = "second"
+agent = "fence_aws"
+[[fencing.level]]
+level = 1
+devices = ["second", "{DEVICE}"]
+"""
 
 
 @pytest.fixture
@@ -93,6 +105,40 @@ def test_the_plan_that_was_seen_is_run_and_a_second_one_is_empty(member: FakeMem
     assert member.device["power_timeout"] == "99"
     again = compare(member.host(), asked)
     assert (again.commands, again.differences) == ((), ())
+
+
+def test_fence_device_arrives_with_its_level_in_one_change(member: FakeMember) -> None:
+    change_spec(member, f"[fencing.options]\npcmk_action_limit = 7\n{SECOND_DEVICE}")
+    asked = params(member, "stonith", "fencing.level", "fencing.options.pcmk_action_limit")
+    plan = compare(member.host(), asked)
+    assert [each.argv[1] for each in plan.commands] == ["update", "create", "level"]
+    member.calls.clear()
+    apply(member.host(), ApplyParams(asked, plan.digest, restart=False))
+    assert (len(member.ran("cibadmin", "--patch")), writes(member)) == (1, [])
+    assert f'devices="second,{DEVICE}"' in member.live
+
+
+@pytest.mark.parametrize("words", [("quorum", "device"), ("stonith", "level")], ids=" ".join)
+def test_failed_command_leaves_the_fence_devices_unchanged(member, monkeypatch, words):
+    def run(argv, **options):
+        fails = is_applying and words in pairwise(argv)
+        return RunResult(1, "", "refused") if fails else host.run(argv, **options)
+
+    def say(line):
+        nonlocal is_applying
+        is_applying = is_applying or line.startswith("pcs stonith level") or "device add" in line
+
+    monkeypatch.setattr(pcs_tokens, "authorize_device", lambda *_: None)
+    keys = ["stonith", "fencing.level", "fencing.options.pcmk_delay_max"]
+    change_spec(member, f"[fencing.options]\npcmk_delay_max = 0\n{SECOND_DEVICE}")
+    if "quorum" in words:
+        change_spec(member, '[quorum.device]\nhost = "10.0.0.9"')
+        keys.append("quorum.device.host")
+    asked, host, before, is_applying = params(member, *keys), member.host(), member.live, False
+    digest = compare(host, asked).digest
+    with failed(PLAN_COMMAND_FAILED):
+        apply(replace(host, run=run, say=say), ApplyParams(asked, digest, restart=False))
+    assert member.live == before
 
 
 def test_databases_are_awaited_last_and_an_error_of_that_wait_is_ignored(member, monkeypatch):

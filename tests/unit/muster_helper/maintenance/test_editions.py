@@ -4,11 +4,17 @@ from dataclasses import replace
 from xml.etree import ElementTree
 
 import pytest
-from tests.unit.muster_helper.maintenance.test_apply_plan import params, run_cluster
+from tests.unit.muster_helper.maintenance.test_apply_plan import (
+    SECOND_DEVICE,
+    change_spec,
+    params,
+    run_cluster,
+)
 
 from fake_member import DEVICE, FakeMember
 from muster_common.errors import HelperError
 from muster_common.host.runner import RunResult
+from muster_common.messages.cluster.running import PLAN_INCOMPLETE
 from muster_common.pacemaker import attributes, cib_reader
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import agent_swap, cib
@@ -17,6 +23,7 @@ from muster_helper.maintenance.diff_config import compare, compared
 from muster_spec.protocol.helper_protocol import ApplyParams
 from muster_spec.spec import editions
 from played_pcs import configure
+from refused import failed
 
 PRIVIP, VIP, GROUP = "privip-10-0-0-68", "vip-10-0-0-68", "networking-group"
 SERVICE = f'[[resource]]\nid = "web"\nagent = "ocf:heartbeat:Dummy"\ngroup = "{GROUP}"\n'
@@ -74,6 +81,23 @@ def test_the_move_replaces_the_agents_without_stopping_the_old_ones(old):
     assert any(f"{attributes.EDITION}=2" in each.argv for each in found.commands)
     assert not any(each.drift for each in found.differences)
     assert found.unfollowed == (editions.KEY,)
+
+
+def test_agents_are_replaced_before_a_fence_device_is_added(old):
+    def run(argv, **options):
+        if argv[0] == "cibadmin" and argv[1] in {"--replace", "--patch"}:
+            written.append(argv[1])
+        is_swap = "--replace" in argv or "stop-orphan-resources" in argv or "--refresh" in argv
+        return RunResult(0, "", "") if is_swap else host.run(argv, **options)
+
+    change_spec(old, SECOND_DEVICE)
+    set_edition(old, 2)
+    asked, host, written = params(old, editions.KEY, "stonith", "fencing.level"), old.host(), []
+    digest = compare(host, asked).digest
+    with failed(PLAN_INCOMPLETE):  # the replacements are only recorded
+        apply(replace(host, run=run), ApplyParams(asked, digest, restart=False))
+    assert written == ["--replace", "--replace", "--patch"]
+    assert f'devices="second,{DEVICE}"' in old.live
 
 
 def test_edition_change_keeps_manual_changes(old):

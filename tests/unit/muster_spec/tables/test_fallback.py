@@ -83,7 +83,6 @@ def plan(before, after):
 def test_plan_turns_it_on_without_drift():
     found = plan(made(spec("none")), spec())
     assert not [each for each in found.differences if each.drift]
-    assert fallback.AGENT in found.commands[0].argv
     words = {word for each in found.commands for word in each.argv}
     assert {"muster-fallback=watchdog", fallback.AGENT, "pcmk_reboot_timeout=40", "level"} <= words
 
