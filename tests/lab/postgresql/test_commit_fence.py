@@ -1,6 +1,5 @@
 """EC2 does not stop the lost primary. It is replaced all the same, and loses no client's rows."""
 
-import json
 import time
 
 import pytest
@@ -9,6 +8,7 @@ from tests.lab.postgresql.test_total_loss import await_backup
 from kinds.databases import POSTGRESQL_IN_CI
 from muster_common.messages.fallback import MEMBER_CANNOT_COMMIT
 from postgresql import DIRECTORY, RESOURCE, Database, journal, sh
+from repairs import await_failover
 
 pytestmark = [
     *(pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(900)),
@@ -93,9 +93,7 @@ def test_primary_without_corosync_and_pacemaker_commits_nothing_and_stops(cluste
     old.await_last_read(old.since)
     assert "lost quorum and its standbys" in journal(db, old.node, old.since)
     db.until(lambda: MEMBER_CANNOT_COMMIT.code in cluster.codes(successor), "status says so")
-    history = json.loads(cluster.run(successor, "muster history --json"))
-    [*_, failover] = (each for each in history["happenings"] if each["kind"] == "failover")
-    assert (failover["node"], failover["commits_only"]) == (old.node.hostname, True)
+    assert await_failover(cluster, successor, old.node, old.since)["commits_only"] is True
     old.stop_and_compare()
 
 

@@ -39,6 +39,17 @@ def history(lab, node, kind, since=None):
     return [entry for entry in told["happenings"] if entry["kind"] == kind]
 
 
+def await_failover(cluster, node, lost, since):
+    """Return a failover from `muster history`. musterd records it after clients are served."""
+
+    def find():
+        entries = history(cluster.lab, node, "failover", since - 30)  # dated from the last answer
+        return [entry for entry in entries[-1:] if entry["node"] == lost.hostname]
+
+    cluster.until(find, "the history has the failover", 60)
+    return find()[0]
+
+
 def repairs(lab, node, since=None):
     """Return the codes of the repairs in `muster history`."""
     return [entry["cause"] for entry in history(lab, node, "repair", since)]

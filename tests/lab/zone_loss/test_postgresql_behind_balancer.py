@@ -2,6 +2,7 @@
 
 import json
 import subprocess
+import time
 from itertools import pairwise
 
 import pytest
@@ -13,6 +14,7 @@ from kinds.databases import database_kind
 from muster.display.humanize import parse
 from muster_bench.commits import committing
 from postgresql import CLUSTER
+from repairs import await_failover
 
 SPEC = postgresql.spec().replace(
     f'private_ip = "{postgresql.ADDRESS}"', 'kind = "balancer"\nport = 5432'
@@ -91,6 +93,7 @@ def test_drill_agrees_with_a_client_that_opens_new_connections(db, front, commit
 def test_primary_that_ec2_cannot_stop_is_replaced_with_every_row(cluster, db, commits, outage):
     lab, lost = db.lab, db.primary()
     assert survives(cluster, lost) == {node.zone: "yes" for node in db.nodes}
+    began = time.time()
     if outage == "zone":
         lab.lose_zone(lost.zone)
     else:
@@ -100,7 +103,5 @@ def test_primary_that_ec2_cannot_stop_is_replaced_with_every_row(cluster, db, co
     db.until(lambda: db.promoted() not in (None, lost), "another primary")
     commits.wait_for_commits(100, timeout=120)
     assert lab.node(lost.instance_id).state != "stopped"
-    history = json.loads(cluster.run(db.primary(), "muster history --json"))
-    [*_, failover] = (each for each in history["happenings"] if each["kind"] == "failover")
-    assert (failover["node"], failover["assumed"]) == (lost.hostname, True)
+    assert await_failover(cluster, db.primary(), lost, began)["assumed"] is True
     db.assert_nothing_lost(commits)
