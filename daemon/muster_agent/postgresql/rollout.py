@@ -82,6 +82,10 @@ def _of_standby(seen: Situation, holders: Mapping[str, Stage]) -> tuple[Step, st
             return Step.QUEUE, f"{name} restarts first"
     remaining = {*voters.names} & {*seen.streaming} - {seen.node}
     if len(remaining) < max(1, voters.acks) and not seen.may_pause:
+        # The primary may drop a restarted standby after it has returned, and then add it again.
+        returning = sorted({*seen.streaming} - {*voters.names})
+        if voters.acks and len(remaining) + len(returning) >= voters.acks:
+            return Step.QUEUE, f"{returning[0]} is not synchronous yet"
         return Step.HOLD, LAST_STANDBY
     return Step.RESTART, ""
 
