@@ -12,7 +12,8 @@ from muster_agent.postgresql.jobs import Task
 from muster_agent.postgresql.pacemaker import HOLDING, NEVER, REPLICA
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rebuild import Rebuild
-from muster_agent.postgresql.rules import Voters
+from muster_agent.postgresql.rollout import Stage
+from muster_agent.postgresql.rules import MAX_LAG, Voters
 from muster_agent.postgresql.standby import Standby
 from muster_common.pacemaker.attributes import SETTINGS_STAGE
 from muster_sim.postgresql import faults
@@ -196,6 +197,49 @@ def test_standby_does_not_restart_after_a_change_during_its_claim(scene, change)
     reason = (tuning.holds, "reason", lambda *_: next(iter(under_way), None))
     with patched([reason, (tuning.Tuning, "_checkpoint", lambda _: happen())]):
         assert restarts(scene, "b") == (change == "none")
+
+
+def stage_of(scene, name):
+    scene.kernel.sleep(5)
+    pacemaker = scene[name].pacemaker
+    return pacemaker.attribute(pacemaker.read(), name, SETTINGS_STAGE).split()[1]
+
+
+def drop_voter(scene, *, is_recorded):
+    """Let the primary act on an earlier absence of c, which streams again."""
+    configuration.write_replication(scene["a"], voters=Voters.of("b"))
+    if is_recorded:
+        set_record(scene, replace(scene.record, voters=Voters.of("b")))
+    scene.kernel.sleep(1)
+
+
+@pytest.mark.parametrize("name", "ab")
+@pytest.mark.parametrize("is_recorded", [False, True])
+@halted
+def test_rollout_queues_until_a_dropped_standby_votes_again(scene, name, is_recorded):
+    change_settings(scene, (("max_connections", "50" if name == "a" else "500"),))
+    drop_voter(scene, is_recorded=is_recorded)
+    assert not restarts(scene, name)
+    assert stage_of(scene, name) == Stage.PENDING
+    assert primary.update_voters(scene["a"])
+    scene.kernel.sleep(1)
+    assert restarts(scene, name)
+
+
+@pytest.mark.parametrize("cause", ["lag", "override"])
+@halted
+def test_last_voter_asks_for_consent_if_no_other_will_vote(scene, cause):
+    change_settings(scene)
+    patches = []
+    if cause == "lag":
+        scene.c.postmaster.replay_delay = MAX_LAG + 1
+    else:
+        patches.append((primary, "_OVERRIDDEN", "SELECT pg_is_in_recovery()"))
+    with patched(patches):
+        primary.update_voters(scene["a"])
+        scene.kernel.sleep(1)
+        assert not restarts(scene, "b")
+    assert stage_of(scene, "b") == Stage.HELD
 
 
 @pytest.mark.parametrize("obstacle", ["maintenance", "no record", "refusal"])

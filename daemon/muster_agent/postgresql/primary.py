@@ -37,6 +37,7 @@ SELECT 'ALTER ROLE {ROLE} SUPERUSER LOGIN REPLICATION CONNECTION LIMIT -1' FROM 
 WHERE rolname = '{ROLE}'
 AND NOT (rolsuper AND rolcanlogin AND rolreplication AND rolconnlimit = -1) \\gexec
 """  # noqa: S608 - a constant
+_VOTERS = "SHOW synchronous_standby_names"
 _OVERRIDDEN = """SELECT 1 FROM pg_settings
 WHERE name = 'synchronous_standby_names' AND sourcefile LIKE '%postgresql.auto.conf'"""
 # Not SHOW: the agent's sessions have a value of their own.
@@ -127,8 +128,17 @@ def _write(pacemaker: Pacemaker, view: View, old: Record | None, record: Record)
     return record
 
 
-def _standbys(server: Server, view: View) -> Mapping[str, Standby]:
-    found = server.standbys()  # PostgreSQL shortens application names
+def is_changing_voters(server: Server, view: View, record: Record) -> bool:
+    """On any member, return True if the primary has yet to adapt its voters. Raises StepError."""
+    host = record.primary
+    if server.query(_OVERRIDDEN, host):
+        return False
+    wanted = rules.wanted_voters(record, _standbys(server, view, host), server.options.min_copies)
+    return record.voters != wanted or server.query(_VOTERS, host) != [[wanted.setting]]
+
+
+def _standbys(server: Server, view: View, host: str = "") -> Mapping[str, Standby]:
+    found = server.standbys(host)  # PostgreSQL shortens application names
     return {name: found[name[:63]] for name in view.online if name[:63] in found}
 
 
@@ -149,7 +159,7 @@ def _change_voters(server: Server, before: View, record: Record, wanted: Voters)
     if record.voters == wanted:
         return record
     server.runtime.sleep(_RELOAD)
-    if server.query("SHOW synchronous_standby_names") != [[wanted.setting]]:
+    if server.query(_VOTERS) != [[wanted.setting]]:
         return record
     floor = server.state().replayed
     for _ in range(20):

@@ -40,6 +40,8 @@ class Situation:
     Attributes:
         stages: of the online members.
         streaming: the standbys that stream from the primary now, by its own account.
+        are_voters_changing: the primary's record or setting does not match its standbys yet. It
+            may drop a restarted standby after that has returned, and then add it again.
         lowers_limits: a limit is among the member's pending settings, with a lower value.
         may_pause: an administrator has agreed that the last standby restarts.
     """
@@ -48,11 +50,13 @@ class Situation:
     record: Record
     stages: Mapping[str, Stage]
     streaming: Collection[str]
+    are_voters_changing: bool = False
     lowers_limits: bool = False
     may_pause: bool = False
 
 
 LAST_STANDBY = "commits would have no standby"
+_VOTERS_CHANGING = "the primary is changing its synchronous standbys"
 
 
 def next_step(seen: Situation) -> tuple[Step, str]:
@@ -75,6 +79,8 @@ def _of_standby(seen: Situation, holders: Mapping[str, Stage]) -> tuple[Step, st
     voters = seen.record.voters
     if seen.node not in seen.streaming:  # it may be rebuilding itself, or be needed for an election
         return Step.HOLD, "it does not stream from a primary"
+    if seen.are_voters_changing:
+        return Step.QUEUE, _VOTERS_CHANGING
     if seen.node not in voters.names and voters.acks:
         return Step.RESTART, ""
     for name, stage in holders.items():
@@ -82,10 +88,6 @@ def _of_standby(seen: Situation, holders: Mapping[str, Stage]) -> tuple[Step, st
             return Step.QUEUE, f"{name} restarts first"
     remaining = {*voters.names} & {*seen.streaming} - {seen.node}
     if len(remaining) < max(1, voters.acks) and not seen.may_pause:
-        # The primary may drop a restarted standby after it has returned, and then add it again.
-        returning = sorted({*seen.streaming} - {*voters.names})
-        if voters.acks and len(remaining) + len(returning) >= voters.acks:
-            return Step.QUEUE, f"{returning[0]} is not synchronous yet"
         return Step.HOLD, LAST_STANDBY
     return Step.RESTART, ""
 
@@ -96,5 +98,7 @@ def _of_primary(seen: Situation, standbys: Mapping[str, Stage]) -> tuple[Step, s
             return Step.HOLD if stage is Stage.HELD else Step.QUEUE, f"{name} restarts first"
     if len(standbys.keys() & {*seen.streaming}) < max(1, seen.record.voters.acks):
         return Step.HOLD, "no standby has started with them"
+    if seen.are_voters_changing:
+        return Step.QUEUE, _VOTERS_CHANGING
     # A standby cannot run with lower limits than its primary, so a switchover would keep them.
     return Step.RESTART if seen.lowers_limits else Step.SWITCH_OVER, ""

@@ -136,9 +136,9 @@ class Server:
         end = max(applied, Position(applied.timeline, parse_lsn(received))) if received else None
         return State(system_id, False, end, applied, *source)
 
-    def standbys(self) -> dict[str, Standby]:
-        """Return the connected standbys by their application name. Raises StepError."""
-        rows = self.query(_STANDBYS)
+    def standbys(self, host: str = "") -> dict[str, Standby]:
+        """Return a member's connected standbys by their application name. Raises StepError."""
+        rows = self.query(_STANDBYS, host)
         return {name: Standby(state, parse_lsn(lsn), float(lag)) for name, state, lsn, lag in rows}
 
     # --- processes ---

@@ -7,7 +7,15 @@ omits it for an instance whose last action was a demotion.
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 
-from muster_agent.postgresql import application, configuration, demotion, rollout, scores, startup
+from muster_agent.postgresql import (
+    application,
+    configuration,
+    demotion,
+    primary,
+    rollout,
+    scores,
+    startup,
+)
 from muster_agent.postgresql.jobs import Task
 from muster_agent.postgresql.pacemaker import NEVER, SCORE, View, report
 from muster_agent.postgresql.programs import StepError, log
@@ -211,6 +219,7 @@ class Tuning:
                 record,
                 self._stages(view),
                 self._streaming(view, record),
+                are_voters_changing=self._are_voters_changing(view, record),
                 lowers_limits=lowers,
                 may_pause=self._fingerprint in consents,
             )
@@ -221,6 +230,11 @@ class Tuning:
             rows = self._server.query(_STREAMING, record.primary)
             return [name for name in view.online if [name[:63]] in rows]
         return []
+
+    def _are_voters_changing(self, view: View, record: Record) -> bool:
+        with suppress(StepError):
+            return primary.is_changing_voters(self._server, view, record)
+        return True
 
     def _checkpoint(self) -> None:
         """Write the dirty buffers while clients are still served."""

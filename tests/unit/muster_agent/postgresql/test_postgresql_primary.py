@@ -65,7 +65,7 @@ def balance(node, monkeypatch):
         monkeypatch.setattr(Pacemaker, "write", lambda _, record: world.write(record))
         monkeypatch.setattr(Pacemaker, "publish", lambda *said: setattr(world, "report", said[-1]))
         monkeypatch.setattr(Pacemaker, "set_score", lambda *_: None)
-        monkeypatch.setattr(Server, "standbys", lambda _: world.standbys)
+        monkeypatch.setattr(Server, "standbys", lambda *_: world.standbys)
         monkeypatch.setattr(Server, "state", lambda _: State("7", True, END, END))
         monkeypatch.setattr(Server, "query", lambda _, sql, **__: world.query(sql))
         primary.update_voters(replace(node, options=replace(node.options, min_copies=min_copies)))

@@ -23,6 +23,7 @@ def step(node, stages, streaming=None, voters=None, **more):
         ({"a": PENDING, "b": PENDING}, "b", None),
         ({"a": PENDING, "b": PENDING}, "b", Voters((), 0)),  # min_copies = 1, just reconnected
         ({"a": PENDING, "b": PENDING, "c": CURRENT}, "b", None),
+        ({"a": PENDING, "b": PENDING, "c": CURRENT}, "bc", Voters.of("b")),  # c lags
         ({"a": PENDING, "b": PENDING, "c": CURRENT}, "bc", Voters((), 0)),  # ALTER SYSTEM
         (dict.fromkeys("abcde", PENDING), "bc", None),  # a commit needs two of four
     ],
@@ -32,11 +33,11 @@ def test_last_synchronous_standby_restarts_only_with_consent(stages, streaming, 
     assert step("b", stages, streaming, voters, may_pause=True)[0] is Step.RESTART
 
 
-@pytest.mark.parametrize("stage", [CURRENT, Stage.READY])
-def test_standby_queues_while_a_restarted_standby_streams_but_is_no_voter(stage):
-    stages = {"a": PENDING, "b": PENDING, "c": stage}
-    assert step("b", stages, "bc", Voters.of("b")) == (Step.QUEUE, "c is not synchronous yet")
-    assert step("b", stages, "bc", Voters.of("bc"))[0] is Step.RESTART
+@pytest.mark.parametrize("voters", ["b", "bc"])
+@pytest.mark.parametrize("node", "ab")
+def test_member_queues_while_the_primary_changes_its_voters(node, voters):
+    stages = {"a": PENDING, "b": CURRENT, "c": CURRENT} | {node: PENDING}
+    assert step(node, stages, "bc", Voters.of(voters), are_voters_changing=True)[0] is Step.QUEUE
 
 
 def test_nobody_goes_beside_a_restart_a_refusal_or_a_member_that_has_not_validated():
