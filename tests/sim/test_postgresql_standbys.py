@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import configuration, primary, startup, storage, trial, tuning
+from muster_agent.postgresql import configuration, primary, startup, storage, trial, tuning, voting
 from muster_agent.postgresql.jobs import Task
 from muster_agent.postgresql.pacemaker import HOLDING, NEVER, REPLICA
 from muster_agent.postgresql.programs import StepError
@@ -234,7 +234,7 @@ def test_last_voter_asks_for_consent_if_no_other_will_vote(scene, cause):
     if cause == "lag":
         scene.c.postmaster.replay_delay = MAX_LAG + 1
     else:
-        patches.append((primary, "_OVERRIDDEN", "SELECT pg_is_in_recovery()"))
+        patches.append((voting, "_OVERRIDDEN", "SELECT pg_is_in_recovery()"))
     with patched(patches):
         primary.update_voters(scene["a"])
         scene.kernel.sleep(1)

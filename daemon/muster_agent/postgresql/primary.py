@@ -3,7 +3,6 @@
 import hashlib
 import math
 import secrets
-from collections.abc import Mapping
 from dataclasses import replace
 
 from muster_agent.postgresql import (
@@ -17,11 +16,12 @@ from muster_agent.postgresql import (
     scores,
     secret,
     storage,
+    voting,
 )
 from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.pacemaker import REPLICA, Pacemaker, View, report
 from muster_agent.postgresql.programs import USER, StepError, log
-from muster_agent.postgresql.rules import Record, Standby, Voters
+from muster_agent.postgresql.rules import Record, Voters
 from muster_agent.postgresql.server import ROLE, Server
 from muster_common.messages import postgresql as messages
 from muster_common.postgresql_options import secret_name
@@ -37,9 +37,6 @@ SELECT 'ALTER ROLE {ROLE} SUPERUSER LOGIN REPLICATION CONNECTION LIMIT -1' FROM 
 WHERE rolname = '{ROLE}'
 AND NOT (rolsuper AND rolcanlogin AND rolreplication AND rolconnlimit = -1) \\gexec
 """  # noqa: S608 - a constant
-_VOTERS = "SHOW synchronous_standby_names"
-_OVERRIDDEN = """SELECT 1 FROM pg_settings
-WHERE name = 'synchronous_standby_names' AND sourcefile LIKE '%postgresql.auto.conf'"""
 # Not SHOW: the agent's sessions have a value of their own.
 _ASYNCHRONOUS = """SELECT 1 FROM (SELECT unnest(setconfig) FROM pg_db_role_setting
 UNION ALL SELECT name || '=' || setting FROM pg_file_settings) AS defaults (line)
@@ -66,14 +63,14 @@ def update_voters(server: Server) -> bool:
     record = _own_record(server, pacemaker, view)
     if (archived := int(server.markers.read_memo(Memo.ARCHIVED) or 0)) > record.last_timeline:
         record = _write(pacemaker, view, record, replace(record, archived=archived))
-    standbys = _standbys(server, view)
+    standbys = voting.standbys(server, view)
     try:
         server.query(REPLICATION_ROLE)
     except StepError as failed:  # the voters must change all the same
         log(f"{server.resource}: cannot restore the role {ROLE}: {failed}")
     wanted = rules.wanted_voters(record, standbys, server.options.min_copies)
     problem = server.markers.read_memo(Memo.PROBLEM)
-    if server.query(_OVERRIDDEN):  # nobody knows any more which standby has a commit
+    if voting.is_overridden(server):  # nobody knows any more which standby has a commit
         wanted, problem = Voters((), 0), report("waiting", messages.SETTING_OVERRIDDEN)
     try:
         if record.is_new and wanted.names:  # the secret must know of the database before any commit
@@ -128,20 +125,6 @@ def _write(pacemaker: Pacemaker, view: View, old: Record | None, record: Record)
     return record
 
 
-def is_changing_voters(server: Server, view: View, record: Record) -> bool:
-    """On any member, return True if the primary has yet to adapt its voters. Raises StepError."""
-    host = record.primary
-    if server.query(_OVERRIDDEN, host):
-        return False
-    wanted = rules.wanted_voters(record, _standbys(server, view, host), server.options.min_copies)
-    return record.voters != wanted or server.query(_VOTERS, host) != [[wanted.setting]]
-
-
-def _standbys(server: Server, view: View, host: str = "") -> Mapping[str, Standby]:
-    found = server.standbys(host)  # PostgreSQL shortens application names
-    return {name: found[name[:63]] for name in view.online if name[:63] in found}
-
-
 def _change_voters(server: Server, before: View, record: Record, wanted: Voters) -> Record:
     """Widen the record, change the setting, then narrow the record. Any step may be the last."""
     pacemaker = server.pacemaker
@@ -159,11 +142,11 @@ def _change_voters(server: Server, before: View, record: Record, wanted: Voters)
     if record.voters == wanted:
         return record
     server.runtime.sleep(_RELOAD)
-    if server.query(_VOTERS) != [[wanted.setting]]:
+    if not voting.is_in_effect(server, wanted):
         return record
     floor = server.state().replayed
     for _ in range(20):
-        standbys = _standbys(server, view)
+        standbys = voting.standbys(server, view)
         reached = [
             name
             for name in wanted.names

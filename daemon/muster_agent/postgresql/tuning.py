@@ -11,10 +11,10 @@ from muster_agent.postgresql import (
     application,
     configuration,
     demotion,
-    primary,
     rollout,
     scores,
     startup,
+    voting,
 )
 from muster_agent.postgresql.jobs import Task
 from muster_agent.postgresql.pacemaker import NEVER, SCORE, View, report
@@ -233,7 +233,7 @@ class Tuning:
 
     def _are_voters_changing(self, view: View, record: Record) -> bool:
         with suppress(StepError):
-            return primary.is_changing_voters(self._server, view, record)
+            return voting.is_changing(self._server, view, record)
         return True
 
     def _checkpoint(self) -> None:

@@ -67,7 +67,7 @@ def balance(node, monkeypatch):
         monkeypatch.setattr(Pacemaker, "set_score", lambda *_: None)
         monkeypatch.setattr(Server, "standbys", lambda *_: world.standbys)
         monkeypatch.setattr(Server, "state", lambda _: State("7", True, END, END))
-        monkeypatch.setattr(Server, "query", lambda _, sql, **__: world.query(sql))
+        monkeypatch.setattr(Server, "query", lambda _, sql, *_host, **__: world.query(sql))
         primary.update_voters(replace(node, options=replace(node.options, min_copies=min_copies)))
         return world.changes
 
