@@ -4,18 +4,17 @@ import atexit
 import functools
 import os
 import pwd
-import re
 import shutil
-import signal
 import subprocess
 import tempfile
 import time
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
+import postgresql_memory
 import postgresql_versions
 from muster_agent.postgresql import configuration, primary, processes, programs, server, storage
 from muster_agent.postgresql.pacemaker import Member, Pacemaker, View
@@ -26,8 +25,6 @@ from muster_common.postgresql_options import Options
 
 PORTS = {"a": 5401, "b": 5402, "c": 5403}
 SEGMENT_MIB = 1
-# In /proc/PID/maps: the id of a System V segment, or a file.
-SHARED_MEMORY = rb"(?<= )\d+(?= +/SYSV)|/dev/shm/PostgreSQL\.\d+"
 SETTINGS = """listen_addresses = ''
 fsync = off
 shared_buffers = 2MB
@@ -172,33 +169,6 @@ class Members:
 
 
 @contextmanager
-def releasing_shared_memory(monkeypatch):
-    """Release what killed servers leave. Only a restart on the same directory would do that."""
-    send, (handle, name) = processes.send, tempfile.mkstemp(prefix="muster-pg-memory-")
-    os.close(handle)
-    notes = Path(name)
-
-    def note_and_send(pids, number):
-        pids = [*pids]
-        for pid in pids if number == signal.SIGKILL else ():
-            with suppress(OSError), notes.open("ab") as file:  # a file, because jobs are forks
-                maps = Path(f"/proc/{pid}/maps").read_bytes()
-                file.write(b"".join(name + b"\n" for name in re.findall(SHARED_MEMORY, maps)))
-        send(pids, number)
-
-    monkeypatch.setattr(processes, "send", note_and_send)
-    try:
-        yield
-    finally:
-        for name in {*notes.read_text().split()}:
-            if name.isdecimal():
-                subprocess.run(["ipcrm", "--shmem-id", name], capture_output=True, check=False)
-            else:
-                Path(name).unlink(missing_ok=True)
-        notes.unlink()
-
-
-@contextmanager
 def members(monkeypatch, major=None):
     """Yield the members, in a directory that user postgres can reach."""
     if os.getuid() or not any(Path("/usr/lib/postgresql").glob("*/bin/initdb")):
@@ -216,7 +186,7 @@ def members(monkeypatch, major=None):
         Server, "conninfo", lambda _, host: f"host={root} port={PORTS[host]} user={ROLE}"
     )
     made.play_pacemaker(monkeypatch)
-    with releasing_shared_memory(monkeypatch):
+    with postgresql_memory.releasing(monkeypatch):
         try:
             made.found()
             yield made

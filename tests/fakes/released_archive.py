@@ -2,6 +2,7 @@
 
 import json
 import os
+import shutil
 import subprocess
 import sys
 import time
@@ -12,6 +13,7 @@ from pathlib import Path
 import pytest
 
 import postgresql_agents
+import postgresql_memory
 import postgresql_servers
 from muster_agent.postgresql import processes
 from postgresql_archive import add_archive, await_archive
@@ -29,6 +31,7 @@ def write(release, target, scratch):
     source = releases.source_of(commit)
     fakes = subprocess.check_output(("git", "-C", releases.ROOT, "archive", commit, "tests/fakes"))
     subprocess.run(("tar", "-x", "-C", scratch), input=fakes, check=True)
+    shutil.copy(postgresql_memory.__file__, scratch / "tests/fakes")
     environment = releases.environment(source)
     environment["PYTHONPATH"] += f"{os.pathsep}{scratch}/tests/fakes"
     result = scratch / "result.json"
@@ -56,6 +59,7 @@ def _main(target, result):
     with pytest.MonkeyPatch.context() as patch, ExitStack() as stack:
         # A stop ends every process in the resource's scopes, so no lab's server may match.
         patch.setattr(processes, "_unit_prefix", lambda name: f"test-{os.getpid()}-{name}-")
+        stack.enter_context(postgresql_memory.releasing(patch))
         members = stack.enter_context(postgresql_servers.members(patch))
         agents = stack.enter_context(postgresql_agents.agents(members, patch))
         repository, operator = add_archive(agents, patch), Operator(agents, patch)
