@@ -9,8 +9,11 @@ from muster_agent.postgresql import configuration, primary
 from muster_agent.postgresql.pacemaker import HOLDING, OVERRIDE
 from muster_agent.postgresql.rules import Voters
 from muster_common.pacemaker.attributes import REVISIONS
+from muster_common.records.revision import Entry, Revision
+from muster_common.records.snapshot import Snapshot
 from muster_sim.postgresql.database import name_history
-from muster_sim.postgresql.records import NAME
+from muster_sim.postgresql.node import patched
+from muster_sim.postgresql.records import NAME, SimKeeper
 from muster_sim.postgresql.restores import restore_data
 from muster_sim.postgresql.scene import Scene
 from muster_sim.postgresql.scripts import change_record, crash, halted, publish
@@ -108,6 +111,31 @@ def test_writes_that_only_a_lost_member_keeps_do_not_outrank_a_later_promotion(s
     assert scene.act("b", "promote") == ocf.SUCCESS
     scene.world.boot(scene.a)
     assert scene["a"].pacemaker.read().record.primary == "b"
+
+
+@halted
+def test_restore_that_loses_quorum_at_its_commit_keeps_its_record(scene):
+    query, former = SimKeeper._query, scene.record.generation
+
+    def query_without_quorum(keeper):
+        snapshot = query(keeper)
+        snapshot.is_quorate = scene.record.generation == former
+        return snapshot
+
+    restore_data(scene.world, scene.a)
+    scene.kernel.sleep(1)
+    with patched([(SimKeeper, "_query", query_without_quorum)]):
+        scene.act("a", "monitor")
+        scene.wait(lambda: scene.record.generation != former and scene.a.postmaster is not None)
+        scene.kernel.sleep(5)
+        assert scene.a.copies.stored == {NAME: scene.cluster.cib.revision}
+
+
+def test_member_that_lags_leaves_a_deleted_record_to_one_that_has_it():
+    whole = Revision(NAME, (Entry("id", NAME, "value"),)).numbered(6, 0)
+    online = {"a": {REVISIONS: "db=6"}, "b": {REVISIONS: "db=7"}}
+    for found, ahead in ((whole, set()), (whole._replace(entries=()), {"b"})):
+        assert Snapshot([found], online, 3, is_quorate=True).list_ahead(NAME) == ahead
 
 
 @halted
