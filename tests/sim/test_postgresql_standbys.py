@@ -7,7 +7,16 @@ from types import SimpleNamespace
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import configuration, primary, startup, storage, trial, tuning, voting
+from muster_agent.postgresql import (
+    configuration,
+    primary,
+    record_quorum,
+    startup,
+    storage,
+    trial,
+    tuning,
+    voting,
+)
 from muster_agent.postgresql.jobs import Task
 from muster_agent.postgresql.pacemaker import HOLDING, NEVER, REPLICA
 from muster_agent.postgresql.programs import StepError
@@ -29,6 +38,8 @@ from muster_sim.postgresql.scripts import (
     set_record,
     take_steps,
 )
+
+OVERRIDDEN = (voting, "is_overridden", lambda *_: True)  # the model has no ALTER SYSTEM
 
 
 def has_stopped(scene, name):
@@ -226,16 +237,43 @@ def test_rollout_queues_until_a_dropped_standby_votes_again(scene, name, is_reco
     assert restarts(scene, name)
 
 
+@halted
+def test_standby_that_returns_during_the_change_of_the_voters_remains_one(scene):
+    await_copies = record_quorum.await_copies
+
+    def await_return(_server, record):
+        scene["c"].start()
+        scene.kernel.sleep(3)
+        return await_copies(scene["a"], record)  # the script acts as a again
+
+    scene["c"].stop(10)
+    scene.kernel.sleep(1)
+    with patched([(record_quorum, "await_copies", await_return)]):
+        primary.update_voters(scene["a"])
+    assert scene.record.voters == Voters.of("bc")
+    assert scene.a.postmaster.voters == Voters.of("bc").setting
+
+
+@halted
+def test_standby_does_not_restart_for_an_override_that_the_record_lacks(scene):
+    change_settings(scene)
+    with patched([OVERRIDDEN]):
+        assert not restarts(scene, "b")
+
+
+@halted
+def test_standby_of_a_database_without_commits_does_not_wait_for_voters(scene):
+    change_settings(scene)
+    set_record(scene, replace(scene.record, voters=Voters(), is_new=True))
+    assert restarts(scene, "b")
+
+
 @pytest.mark.parametrize("cause", ["lag", "override"])
 @halted
 def test_last_voter_asks_for_consent_if_no_other_will_vote(scene, cause):
     change_settings(scene)
-    patches = []
-    if cause == "lag":
-        scene.c.postmaster.replay_delay = MAX_LAG + 1
-    else:
-        patches.append((voting, "_OVERRIDDEN", "SELECT pg_is_in_recovery()"))
-    with patched(patches):
+    scene.c.postmaster.replay_delay = MAX_LAG + 1 if cause == "lag" else 0
+    with patched([OVERRIDDEN] if cause == "override" else []):
         primary.update_voters(scene["a"])
         scene.kernel.sleep(1)
         assert not restarts(scene, "b")

@@ -137,6 +137,8 @@ def _change_voters(server: Server, before: View, record: Record, wanted: Voters)
         refusal.end_if_deposed(server, pacemaker.read())
         return record
     refusal.end_if_deposed(server, view)
+    if voting.has_returned(server, view, record, wanted):  # a rollout may count on it already
+        return record
     if configuration.write_replication(server, voters=wanted):
         log(f"{server.resource}: commits wait for {wanted.setting or 'no standby'}")
     if record.voters == wanted:

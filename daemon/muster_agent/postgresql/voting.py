@@ -27,10 +27,20 @@ def is_in_effect(server: Server, voters: Voters, host: str = "") -> bool:
     return server.query("SHOW synchronous_standby_names", host) == [[voters.setting]]
 
 
+def has_returned(server: Server, view: View, record: Record, wanted: Voters) -> bool:
+    """Return True if a voter that `wanted` drops should remain one by now."""
+    if not (dropped := {*record.voters.names} - {*wanted.names}):
+        return False
+    now = rules.wanted_voters(record, standbys(server, view), server.options.min_copies)
+    return not dropped.isdisjoint(now.names)
+
+
 def is_changing(server: Server, view: View, record: Record) -> bool:
     """Return True if the primary has yet to adapt its record or its setting to its standbys."""
     host = record.primary
-    if is_overridden(server, host):
+    if record.is_new:  # it gets no voters while its secret fails, and has no commit to pause
         return False
+    if is_overridden(server, host):
+        return bool(record.voters.acks)
     wanted = rules.wanted_voters(record, standbys(server, view, host), server.options.min_copies)
     return record.voters != wanted or not is_in_effect(server, wanted, host)
