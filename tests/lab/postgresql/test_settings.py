@@ -50,6 +50,7 @@ def starts(db):
     return everywhere(db, "select pg_postmaster_start_time()")
 
 
+@pytest.fixture(autouse=True)
 def restart_probed_instances(cluster, db):
     """Pacemaker cannot reload an instance that an earlier test's cleanup has found running."""
     cib = fromstring(cluster.run(cluster.dc(), "cibadmin --query"))
@@ -105,7 +106,6 @@ def test_restart_reaches_a_former_primary_and_limits_can_be_lowered(cluster, db,
 
 
 def test_reload_restarts_nothing_and_the_owner_gets_roles_and_extensions(cluster, db, commits):
-    restart_probed_instances(cluster, db)
     primary, before, login = db.primary(), starts(db), db.login()
     db.psql(primary, UNLOGGED)
     options = f'archive = "{ARCHIVE}"\nextensions = ["pg_buffercache"]'
