@@ -242,7 +242,8 @@ def test_monitor_accepts_a_closed_standby_that_opens_after_the_batch(agents):
 
 
 @pytest.mark.long
-def test_standbys_that_refuse_each_other_still_elect_the_most_advanced(agents, monkeypatch):
+@pytest.mark.parametrize("first", ["b", "c"])
+def test_standbys_that_refuse_each_other_still_elect_the_most_advanced(agents, monkeypatch, first):
     a, b, c = agents.a, agents.b, agents.c
     a.query("ALTER ROLE muster_replication NOLOGIN")
     agents.members.follow(b, a)
@@ -250,6 +251,10 @@ def test_standbys_that_refuse_each_other_still_elect_the_most_advanced(agents, m
     agents.commit(a, 1)
     agents.crash(a)
     monkeypatch.setattr(standby, "_BRISK", 0)
-    await_positions(agents, b, c)
+    await_positions(agents, getattr(agents, first))
+    # c publishes its position only if it has not yet seen that of b.
+    agents.monitor_until(lambda: agents.attribute(c, REPLICA) == "current", b, c)
     agents.monitor_until(lambda: not agents.is_candidate(b), b, c)
+    assert agents.attribute(b, WAL_END)
+    assert bool(agents.attribute(c, WAL_END)) == (first == "c")
     assert_takes_over(agents, c, (b,), [1])
