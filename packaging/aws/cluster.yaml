@@ -242,7 +242,8 @@ Rules:
                   t2.2xlarge, t3.nano, t3.micro, t3.small, t3.medium, t3.large, t3.xlarge,
                   t3.2xlarge, t3a.nano, t3a.micro, t3a.small, t3a.medium, t3a.large, t3a.xlarge,
                   t3a.2xlarge, t4g.nano, t4g.micro, t4g.small, t4g.medium, t4g.large, t4g.xlarge,
-                  t4g.2xlarge, t8i.nano, t8i.micro, t8i.small, t8i.medium
+                  t4g.2xlarge, t8i.nano, t8i.micro, t8i.small, t8i.medium, t9g.nano, t9g.micro,
+                  t9g.small, t9g.medium
                 ]
               - !Ref InstanceType
         AssertDescription: Placement cluster takes no T types; choose another InstanceType, such as m7i.large

@@ -14,9 +14,11 @@ from muster_packages.errors import PackagingError
 PLATFORMS = ("manylinux_2_28", "manylinux_2_17", "manylinux2014")
 
 # Never imported on a node: sources of extension modules, type stubs, tests, command line tools;
-# boto3's own layer (musterd uses botocore, `muster image` runs on a workstation).
+# boto3's own layer (musterd uses botocore, `muster image` runs on a workstation); dateutil's copy
+# of the time zones (botocore uses only UTC and the local one).
 UNUSED_FILES = ("*.pyx", "*.pxd", "*.pxi", "*.c", "*.h", "*.pyi", "*.hash")
-UNUSED_FOLDERS = ("bin", "boto3", "boto3-*", "s3transfer", "s3transfer-*", "propcache/tests")
+UNUSED_FOLDERS = ("bin", "propcache/tests")
+UNUSED_LIBRARIES = ("boto3", "s3transfer", "tzdata")
 
 
 def pip_options(target: Target) -> list[str]:
@@ -109,7 +111,7 @@ def _strip(tree: Path, program: str) -> None:
 
 
 def _drop_unused(tree: Path) -> None:
-    for pattern in UNUSED_FOLDERS:
+    for pattern in (*UNUSED_FOLDERS, *UNUSED_LIBRARIES, *(f"{n}-*" for n in UNUSED_LIBRARIES)):
         for folder in tree.glob(pattern):
             shutil.rmtree(folder)
     for pattern in UNUSED_FILES:

@@ -62,7 +62,7 @@ def bundled(lock: Path) -> str:
     kept = [
         (name, version)
         for name, equals, version in names
-        if equals and name not in {"boto3", "s3transfer"}  # trimmed away (libraries.py)
+        if equals and name not in libraries.UNUSED_LIBRARIES
     ]
     return "Provides: " + " ".join(f"bundled(python3dist({n})) = {v}" for n, v in kept)
 

@@ -90,7 +90,7 @@ BANNED_IN_SCRIPTS = {
 BUNDLED = {
     *("aiohappyeyeballs", "aiohttp", "aiosignal", "annotated-types", "attrs", "boto3", "botocore"),
     *("cffi", "cryptography", "frozenlist", "idna", "jmespath", "multidict", "propcache"),
-    *("pycparser", "pydantic", "pydantic-core", "python-dateutil", "s3transfer", "six"),
+    *("pycparser", "pydantic", "pydantic-core", "python-dateutil", "s3transfer", "tzdata"),
     *("structlog", "typing-extensions", "typing-inspection", "urllib3", "yarl"),
 }
 # Before that a pooled connection was used again for another expected name (see the peers' tests).
