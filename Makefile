@@ -22,7 +22,7 @@ LAST_RELEASE := 2caf553e
 RELEASED := build/released/$(LAST_RELEASE).deb
 # The gate tests upgrades from these.
 UPGRADED_FROM := 63d17361 $(LAST_RELEASE)
-export PATH := $(PATH):$(CURDIR)/build/tofu/bin:$(CURDIR)/build/gitea/bin
+export PATH := $(PATH):$(CURDIR)/build/tofu/bin:$(CURDIR)/build/gitea/bin:$(CURDIR)/build/node/bin
 
 # Packages for this machine; the lab's nodes have their own. For the demo, and for all lab work:
 LAB_PACKAGES := binutils dpkg iproute2 mmdebstrap nftables openssl python3-venv systemd util-linux \
@@ -45,12 +45,12 @@ help:
 
 ## Demo and tests
 
-# Three nodes form a fenced nginx cluster on this machine. The page for Cockpit needs npm, and Debian's
-# npm 350 more packages: the demo does not install it.
+# Three nodes form a fenced nginx cluster on this machine. The page for Cockpit needs Node.js 26,
+# which Debian lacks: the demo does not install it.
 .PHONY: demo
 demo: lab-venv lab-deps deb
 	@if ! command -v npm >/dev/null; then \
-	    echo 'no page in the browser: for that, type `apt install npm` and `make demo` again'; \
+	    echo 'no page in the browser: for that, install Node.js 26 and type `make demo` again'; \
 	else \
 	    $(MAKE) --no-print-directory cockpit-deb || echo 'no page in the browser: see above'; \
 	fi
@@ -131,15 +131,17 @@ stage-life:
 	$(PYTEST) --exitfirst tests/lab/life $(NOT_REPEATED:%=--deselect %)
 
 # Programs that Debian lacks come from conda-forge, unless they are in PATH.
-.PHONY: tofu gitea
+.PHONY: tofu gitea node
 tofu: PROGRAMS := tofu packer actionlint jq
 tofu: FROM_CONDA := opentofu terraform-provider-aws terraform-provider-external packer actionlint jq
 gitea: PROGRAMS := gitea
 gitea: FROM_CONDA := --no-deps gitea
-tofu gitea:
+node: PROGRAMS := npm
+node: FROM_CONDA := nodejs=26
+tofu gitea node:
 	@which $(PROGRAMS) >/dev/null && exit 0; \
 	command -v micromamba >/dev/null || { \
-	    echo 'these tests need $(PROGRAMS) in PATH. Or install micromamba, and run: make $@' >&2; exit 1; }; \
+	    echo 'this needs $(PROGRAMS) in PATH. Or install micromamba, and run: make $@' >&2; exit 1; }; \
 	micromamba create --yes --quiet --prefix '$(CURDIR)/build/$@' --channel conda-forge $(FROM_CONDA)
 
 # .ci/run, the long tests and a third of the soak, on one commit; continues after an interruption.
@@ -243,8 +245,7 @@ $(PAGE)/dist/index.js: $(PAGE)/node_modules/.package-lock.json \
     $(wildcard $(PAGE)/*.* $(PAGE)/po/* $(PAGE)/public/* $(PAGE)/src/*)
 	cd $(PAGE) && npm run build
 
-$(PAGE)/node_modules/.package-lock.json: $(PAGE)/package-lock.json
-	@command -v npm >/dev/null || $(MAKE) --no-print-directory lab-deps WANTED=npm
+$(PAGE)/node_modules/.package-lock.json: $(PAGE)/package-lock.json | node
 	cd $(PAGE) && npm ci --no-audit --no-fund
 
 ## Generated files
@@ -259,9 +260,8 @@ docs: $(SITE_TOOLS)/.ready
 	    --doctree-dir $(SITE_TOOLS)/doctrees . build/site
 	@echo 'open build/site/index.html'
 
-$(SITE_TOOLS)/.ready: pyproject.toml $(SITE)/package-lock.json
-	@command -v npm >/dev/null && $(PYTHON) -c 'import ensurepip' 2>/dev/null \
-	    || $(MAKE) --no-print-directory lab-deps WANTED='npm python3-venv'
+$(SITE_TOOLS)/.ready: pyproject.toml $(SITE)/package-lock.json | node
+	@$(PYTHON) -c 'import ensurepip' 2>/dev/null || $(MAKE) --no-print-directory lab-deps WANTED=python3-venv
 	$(PYTHON) -m venv --clear $(@D)
 	$(@D)/bin/$(PIP_INSTALL) --upgrade 'pip>=25.1'
 	$(@D)/bin/$(PIP_INSTALL) --group docs

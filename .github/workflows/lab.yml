@@ -40,8 +40,7 @@ jobs:
           fetch-depth: 0 # tests run the last two releases
           persist-credentials: false
       - run: git config --system --add safe.directory '*'
-      - if: inputs.arguments
-        uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none

@@ -15,11 +15,15 @@ jobs:
     container: debian:12
     steps:
       # Without git, the packages would not have the commit's date.
-      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git make python3-venv
+      - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates git make python3-venv
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
       - run: git config --system --add safe.directory '*'
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
       - name: Compare the tag with the version
         run: |
           grep -qxF "version = \"${GITHUB_REF_NAME#v}\"" pyproject.toml || {

@@ -71,7 +71,7 @@ export default defineConfig({
     assetsInlineLimit: 0,
     reportCompressedSize: false,
     chunkSizeWarningLimit: 1000, // kB; the limit that counts is in the tests
-    rollupOptions: {
+    rolldownOptions: {
       output: { entryFileNames: "index.js", assetFileNames: "[name][extname]" },
     },
   },

@@ -1,8 +1,8 @@
 /// <reference types="node" />
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Event } from "../src/documents";
-import { drawn, foundingOf } from "../src/founding";
+import type { Event } from "../src/documents.ts";
+import { drawn, foundingOf } from "../src/founding.ts";
 
 const event = (seconds: number, kind: string, phase: string, fields = {}): Event => ({
   ...{ at: "2026-01-01T00:00:00Z", message: "" },

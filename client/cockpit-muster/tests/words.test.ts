@@ -1,7 +1,7 @@
 /// <reference types="node" />
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decode, decodeStatus, printable } from "../src/documents";
+import { decode, decodeStatus, printable } from "../src/documents.ts";
 import {
   age,
   complaintOf,
@@ -10,7 +10,7 @@ import {
   pieces,
   stateOf,
   statesOf,
-} from "../src/words";
+} from "../src/words.ts";
 
 const node = (phase: string, online: boolean) => ({
   ...{
