@@ -3,7 +3,8 @@
 #
 # SUITE=trixie has the lab's nodes run Debian 13: `make demo SUITE=trixie`.
 
-# The distribution's Python is the one that nodes run, and is faster than a default build of pyenv.
+# Nodes run the distribution's Python, and workstations the latest (ADR 96).
+LATEST_PYTHON := $(shell cat .python-version)
 PYTHON ?= $(shell /usr/bin/python3 -c 'import ensurepip, tomllib' 2>/dev/null && echo /usr/bin/)python3
 VENV := .venv
 BIN := $(VENV)/bin
@@ -22,7 +23,7 @@ LAST_RELEASE := 2caf553e
 RELEASED := build/released/$(LAST_RELEASE).deb
 # The gate tests upgrades from these.
 UPGRADED_FROM := 63d17361 $(LAST_RELEASE)
-export PATH := $(PATH):$(CURDIR)/build/tofu/bin:$(CURDIR)/build/gitea/bin:$(CURDIR)/build/node/bin
+export PATH := $(PATH):$(CURDIR)/build/tofu/bin:$(CURDIR)/build/gitea/bin:$(CURDIR)/build/node/bin:$(CURDIR)/build/python/bin
 
 # Packages for this machine; the lab's nodes have their own. For the demo, and for all lab work:
 LAB_PACKAGES := binutils dpkg iproute2 mmdebstrap nftables openssl python3-venv systemd util-linux \
@@ -130,15 +131,31 @@ stage-lab:
 stage-life:
 	$(PYTEST) --exitfirst tests/lab/life $(NOT_REPEATED:%=--deselect %)
 
+WORKSTATION := build/workstation
+WORKSTATION_TESTS := $(addprefix tests/unit/,muster muster_check muster_spec) tests/api tests/released/test_surface.py
+# Only nodes run health commands, with memfd_create, which portable builds of Python lack.
+ON_NODES_ONLY := $(addprefix tests/unit/muster_spec/spec/test_service_mistakes.py::,test_command_with_bash test_dev_tcp)
+# Repeats the tests of the workstation's commands with the Python of .python-version.
+.PHONY: stage-workstation
+stage-workstation: $(WORKSTATION)/.ready
+	$(WORKSTATION)/bin/pytest $(QUICK) $(WORKSTATION_TESTS) $(ON_NODES_ONLY:%=--deselect %)
+
+$(WORKSTATION)/.ready: pyproject.toml .python-version | python
+	python$(LATEST_PYTHON) -m venv --clear $(@D)
+	$(@D)/bin/$(PIP_INSTALL) --group dev --editable .
+	touch $@
+
 # Programs that Debian lacks come from conda-forge, unless they are in PATH.
-.PHONY: tofu gitea node
+.PHONY: tofu gitea node python
 tofu: PROGRAMS := tofu packer actionlint jq
 tofu: FROM_CONDA := opentofu terraform-provider-aws terraform-provider-external packer actionlint jq
 gitea: PROGRAMS := gitea
 gitea: FROM_CONDA := --no-deps gitea
 node: PROGRAMS := npm
 node: FROM_CONDA := nodejs=26
-tofu gitea node:
+python: PROGRAMS := python$(LATEST_PYTHON)
+python: FROM_CONDA := python=$(LATEST_PYTHON)
+tofu gitea node python:
 	@which $(PROGRAMS) >/dev/null && exit 0; \
 	command -v micromamba >/dev/null || { \
 	    echo 'this needs $(PROGRAMS) in PATH. Or install micromamba, and run: make $@' >&2; exit 1; }; \
@@ -152,7 +169,7 @@ release-check: venv
 
 # Installs and builds what the long tests need, so that pytest can run any of them.
 .PHONY: long-deps
-long-deps: tofu gitea test-deps postgresql-deps packaging-deps cockpit-deps softdog-deps cockpit \
+long-deps: tofu gitea python test-deps postgresql-deps packaging-deps cockpit-deps softdog-deps cockpit \
     $(UPGRADED_FROM:%=build/released/%.deb)
 	@for suite in bookworm trixie; do \
 	    $(PACKAGES) deb $$suite && MUSTER_SUITE=$$suite tests/lab/lab image > /dev/null || exit; \

@@ -23,7 +23,8 @@ settings.load_profile("repeatable")
 os.environ.pop("AWS_REGION", None)
 
 # Where `make long-deps` puts the programs that Debian lacks.
-os.environ["PATH"] += "".join(f":{ROOT}/build/{name}/bin" for name in ("tofu", "gitea", "node"))
+FROM_CONDA = ("tofu", "gitea", "node", "python")
+os.environ["PATH"] += "".join(f":{ROOT}/build/{name}/bin" for name in FROM_CONDA)
 
 # With thousands of tests loaded, the default collections take a quarter of the run.
 gc.set_threshold(50_000, 20, 20)

@@ -14,3 +14,8 @@ def sources(*folders):
     found = sorted(path for each in folders or FOLDERS for path in (ROOT / each).glob("**/*.py"))
     assert found, folders
     return found
+
+
+def workstation_python():
+    """Return the program of the Python that users install the command with (ADR 96)."""
+    return "python" + (ROOT / ".python-version").read_text("ascii").strip()

@@ -8,6 +8,8 @@ from pathlib import Path
 
 import pytest
 
+from source_tree import workstation_python
+
 pytestmark = [pytest.mark.long, pytest.mark.timeout(900)]
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -26,7 +28,7 @@ WITHOUT_SYSTEMD = (
 def muster(request, tmp_path_factory):
     """Run the installed command without network, environment, or anything in /run."""
     folder = tmp_path_factory.mktemp(request.param)
-    subprocess.run([sys.executable, "-m", "venv", folder / "venv"], check=True)
+    subprocess.run([workstation_python(), "-m", "venv", folder / "venv"], check=True)
     pip = [folder / "venv/bin/pip", "--quiet", "--disable-pip-version-check"]
     source = f"git+file://{ROOT}"
     if request.param == "wheel":

@@ -6,7 +6,6 @@ muster is installed outside the checkout, and the nodes boot Debian's own image.
 import os
 import re
 import subprocess
-import sys
 
 import pytest
 
@@ -27,6 +26,7 @@ from scaled import (
     settled,
     uuid,
 )
+from source_tree import workstation_python
 from typed import block_with, destroy, drill_new_cluster, type_in, workstation
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(7200)]
@@ -36,7 +36,7 @@ ADDRESS = "192.168.100.10"  # the first choice of `muster init`
 
 def install(folder, source):
     """Install the command as pipx does; return the directory that has it."""
-    subprocess.run([sys.executable, "-m", "venv", folder], check=True)
+    subprocess.run([workstation_python(), "-m", "venv", folder], check=True)
     pip = [folder / "bin/pip", "--quiet", "--disable-pip-version-check"]
     wanted = f"git+file://{CHECKOUT}"
     if source == "wheel":

@@ -28,6 +28,7 @@ ALLOWED = {
     *("gettext", "importlib", "itertools", "json", "keyword", "locale", "math", "opcode"),
     *("operator", "re", "reprlib", "select", "selectors", "socket", "sre", "struct", "types"),
     *("warnings", "muster", "muster_api"),
+    "io",  # Python 3.15 no longer imports it at its start
 }
 PROGRAM = """
 import sys
