@@ -111,11 +111,15 @@ def replay(
 
 
 def _build_settings(route: Route, fetch: str) -> dict[str, str]:
+    prefetch = {}
     if (left := route.history.ends.get(route.timeline)) is not None:
         # After a failover, only the successor archives the segment that both have a part of.
         asked = History(route.timeline).name_segment(left // route.size, route.size)
         kept = route.history.name_segment(left // route.size, route.size)
         fetch = f"({fetch}) || (test %f = {asked} && {fetch.replace('%f', kept)})"
+        # Reading ahead into its pages would end the replay early ("unexpected timeline ID").
+        # Unlike recovery_prefetch, this setting also exists in versions that never read ahead.
+        prefetch = {"maintenance_io_concurrency": "0"}
     if route.end == route.backup.end.lsn:
         goal = {"recovery_target": "immediate"}
     else:
@@ -134,6 +138,7 @@ def _build_settings(route: Route, fetch: str) -> dict[str, str]:
         "restore_command": fetch,
         "recovery_target_timeline": "current" if is_current else str(route.timeline),
         "recovery_target_action": "promote",
+        **prefetch,
         **goal,
     }
 

@@ -127,6 +127,25 @@ def test_snapshot_directly_after_a_promotion_is_restorable(agents, operator, mon
     assert agents.rows(replace_all_nodes(agents)) == [1, 2]
 
 
+@pytest.mark.parametrize("is_segment_closed", [True, False])
+def test_time_shortly_before_a_failover_is_restorable(agents, operator, is_segment_closed):
+    """PostgreSQL 15 and later would read ahead into the successor's timeline, and stop there."""
+    agents.commit(agents.a, 1)
+    await_archive(agents.a)
+    agents.commit(agents.a, 2)
+    moment = now()
+    agents.commit(agents.a, 3)
+    if is_segment_closed:
+        await_archive(agents.a)
+        agents.monitor_until(lambda: agents.b.state().position == agents.a.state().position)
+    agents.crash(agents.a)
+    successor = elect(agents, agents.b, agents.c)
+    operator.node = successor.node
+    successor.query("SELECT pg_logical_emit_message(false, 'fill', repeat('x', 20000))")
+    assert operator.type("restore", "--time", moment, "--yes") == Exit.OK
+    assert agents.rows(successor) == [1, 2]
+
+
 def test_archive_is_restorable_after_a_restore_with_a_prepared_transaction(
     agents, operator, monkeypatch
 ):
