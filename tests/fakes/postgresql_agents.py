@@ -110,7 +110,8 @@ class Agents:
 
         def is_done():
             for each in members:
-                assert self.act(each, "monitor") in {ocf.SUCCESS, ocf.RUNNING_PROMOTED}
+                status = self.act(each, "monitor")
+                assert status in {ocf.SUCCESS, ocf.RUNNING_PROMOTED}, f"{each.node}: {status}"
             return wanted()
 
         wait_for(is_done, pause=0.3)

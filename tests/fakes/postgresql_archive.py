@@ -70,7 +70,10 @@ def elect(agents, *members):
     """Play Pacemaker until one of these members is promoted, and return it."""
     agents.monitor_until(lambda: any(map(agents.is_candidate, members)), *members)
     chosen = next(filter(agents.is_candidate, members))
-    assert agents.act(chosen, "promote") == 0
+    assert agents.act(chosen, "promote") == 0, f"{chosen.node} was not promoted"
+    for each in members:
+        if each is not chosen:  # as the notification does, or it may follow the former primary
+            each.markers.mark_joining()
     return chosen
 
 

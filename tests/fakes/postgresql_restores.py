@@ -57,7 +57,7 @@ class Monitoring(Runtime):
         agents = self._agents
         online = [x for x in (agents.a, agents.b, agents.c) if not agents.get(f"offline-{x.node}")]
         statuses = [agents.act(each, "monitor") for each in online]
-        assert {*statuses} <= {0, 8}
+        assert {*statuses} <= {0, 8}, f"a monitor has failed: {statuses}"
         if 8 not in statuses and (chosen := next(filter(agents.is_candidate, online), None)):
             agents.act(chosen, "promote")
 

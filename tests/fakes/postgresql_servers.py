@@ -40,7 +40,7 @@ wal_retrieve_retry_interval = 100ms
 def wait_for(wanted, pause=0.05):
     deadline = time.monotonic() + 120
     while not wanted():
-        assert time.monotonic() < deadline
+        assert time.monotonic() < deadline, f"timed out: {wanted}"
         time.sleep(pause)
 
 
