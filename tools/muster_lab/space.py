@@ -29,6 +29,9 @@ def fill(file: Path, leave: int) -> None:
     for _ in range(3):  # a sync frees the reservations of pending writes
         disk = os.statvfs(file.parent)
         take(file, disk.f_bfree * disk.f_frsize - leave + (0 if leave else 2**28))
+        if leave and file.exists():
+            # After a write, XFS preallocates up to 32 MiB beyond the end of the file.
+            os.truncate(file, file.stat().st_size)
 
 
 def free(file: Path) -> None:
