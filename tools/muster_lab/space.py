@@ -27,11 +27,15 @@ def take(file: Path, size: int) -> None:
 def fill(file: Path, leave: int) -> None:
     """Grow a file until its disk has `leave` bytes left."""
     for _ in range(3):  # a sync frees the reservations of pending writes
-        disk = os.statvfs(file.parent)
-        take(file, disk.f_bfree * disk.f_frsize - leave + (0 if leave else 2**28))
-        if leave and file.exists():
-            # After a write, XFS preallocates up to 32 MiB beyond the end of the file.
-            os.truncate(file, file.stat().st_size)
+        take(file, _measure_free(file) - leave + (0 if leave else 2**28))
+    # XFS preallocates after a write, and on Linux 7.3 each of its last blocks counts twice.
+    while (excess := leave - _measure_free(file)) > 0 and file.exists() and file.stat().st_size:
+        os.truncate(file, max(0, file.stat().st_size - max(BLOCK, min(excess // 2, 2**20))))
+
+
+def _measure_free(file: Path) -> int:
+    disk = os.statvfs(file.parent)
+    return disk.f_bfree * disk.f_frsize
 
 
 def free(file: Path) -> None:

@@ -32,4 +32,4 @@ def test_remainder_stays_free_if_the_last_blocks_need_writes(disk, monkeypatch):
 
     monkeypatch.setattr(os, "posix_fallocate", refuse_last_blocks)
     space.fill(disk / "filler", 50 * MIB)
-    assert round(count_free() / MIB) == 50
+    assert count_free() // MIB in range(50, 53)
