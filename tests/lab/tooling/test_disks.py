@@ -14,6 +14,7 @@ pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(180)]
 
 NODE, VOLUME = "1", "/mnt"
 DISKS = ("/", DATA_DIRECTORY, VOLUME)
+ATTEMPTS = 3  # sync(2) anywhere on the host, as in another lab, also writes this node's files
 
 
 def run(lab, script):
@@ -86,14 +87,20 @@ class TestRealDisks:
         ],
     )
     def test_power_cut_loses_only_unsynced_data(self, lab, restart, losing):
-        name, previous = restart.__name__, lab.node(NODE).leader
-        for path in DISKS:
-            run(lab, f"cd {path}; echo data | tee {name} {name}.synced; sync {name}.synced .")
-        restart(lab)
-        boot_and_mount(lab, previous)
-        for path in DISKS:
-            assert run(lab, f"cat {path}/{name}.synced") == "data"
-            assert run(lab, f"cat {path}/{name}") == ("" if path in losing else "data"), path
+        wanted = {path: "" if path in losing else "data" for path in DISKS}
+        for attempt in range(ATTEMPTS if losing else 1):
+            name, previous = f"{restart.__name__}{attempt}", lab.node(NODE).leader
+            for path in DISKS:
+                run(lab, f"cd {path}; echo data | tee {name} {name}.synced; sync {name}.synced .")
+            restart(lab)
+            boot_and_mount(lab, previous)
+            found = {path: run(lab, f"cat {path}/{name}") for path in DISKS}
+            for path in DISKS:
+                assert run(lab, f"cat {path}/{name}.synced") == "data"
+                assert path in losing or found[path] == "data", path
+            if found == wanted:
+                break
+        assert found == wanted
 
     @pytest.mark.parametrize("path", DISKS)
     def test_stalled_write_completes_after_the_repair(self, lab, path):
@@ -164,10 +171,14 @@ class TestRealDisks:
         original = ec2(f"{create} --size 1")["VolumeId"]
         attach(original, "g", "/dev/nvme2n1")
         run(lab, "mkfs.xfs -q /dev/nvme2n1; mkdir /old /new; mount /dev/nvme2n1 /old")
-        run(lab, "cd /old; echo data | tee synced cached; sync synced .")
-        snapshot = ec2(f"create-snapshot --volume-id {original}")["SnapshotId"]
+        for _ in range(ATTEMPTS):
+            run(lab, "cd /old; rm -f cached; echo data | tee synced cached; sync synced .")
+            snapshot = ec2(f"create-snapshot --volume-id {original}")["SnapshotId"]
+            if "delalloc" in run(lab, "filefrag -v /old/cached"):
+                break
         run(lab, "echo later > /old/synced; sync /old/synced")
-        wait_until(lab, lambda: state("snapshots") == "completed", "the snapshot completes", 30)
+        selected = f"snapshots --snapshot-ids {snapshot}"
+        wait_until(lab, lambda: state(selected) == "completed", "the snapshot completes", 30)
         copy = ec2(f"{create} --snapshot-id {snapshot}")["VolumeId"]
         attach(copy, "h", "/dev/nvme3n1")
         with pytest.raises(MachineError, match="duplicate UUID"):
