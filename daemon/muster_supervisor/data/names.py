@@ -65,6 +65,11 @@ def is_disposable_folder(path: str) -> bool:
     return is_named_so or _DISPOSABLE_TREES.match(path) is not None
 
 
+def is_disposable_top(directory: str) -> bool:
+    """Return True for a directory such as /tmp or /var/log, but for none below it."""
+    return _DISPOSABLE_TREES.fullmatch(directory) is not None
+
+
 def is_disposable(path: str) -> bool:
     """Return True for a log, a cache, a lock or a temporary file."""
     folder, _, name = path.rpartition("/")

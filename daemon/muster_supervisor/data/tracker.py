@@ -226,9 +226,12 @@ class Tracker:
         """Return a directory of its own that is named like a cache, but has other changed files."""
         if self._clues.is_finished:
             self._clues = Walk(filter(names.is_disposable_folder, self.places))
+        private = [each for each in self.places if not names.is_disposable_top(each)]
         for entry in self._clues.advance(_CLUE_ENTRIES, node.is_local):
             folder, name = os.path.split(entry.path)
-            is_own = entry.modified >= self.began and entry.owner in self.accounts
+            # Any of root's programs may write to /tmp or /var/log.
+            owners = self.accounts if names.is_below_any(folder, private) else self.accounts - {0}
+            is_own = entry.modified >= self.began and entry.owner in owners
             if is_own and not (names.is_disposable(name) or look.ignores(entry.path)):
                 return folder
         return ""

@@ -199,6 +199,25 @@ def test_journal_in_a_working_directory_named_like_a_cache_is_named(node):
     assert "/var/cache/zones" in node.warnings()[UNWRITTEN]
 
 
+@pytest.mark.parametrize("shared", ["/var/log", "/var/cache", "/var/tmp", "/tmp"])
+def test_files_of_root_in_a_shared_directory_are_not_attributed_to_the_service(node, shared):
+    node.sh(f"mkdir -p {shared}/journal; touch {shared}/app.log")
+    node.mount(WRONG)
+    node.start("true", account=0, prefix=["env", f"OUTPUT={shared}/app.log"])
+    node.sh(f"echo x > {shared}/wtmp; echo x > {shared}/journal/system.journal")
+    node.turns()
+    assert shared not in node.warnings()[UNWRITTEN]
+
+
+@pytest.mark.parametrize(("account", "directory"), [(0, "/var/cache/zones"), (ACCOUNT, "/tmp")])
+def test_own_directory_or_account_attributes_a_file_to_the_service(node, account, directory):
+    node.sh("chmod 1777 /tmp")
+    node.mount(WRONG)
+    node.start(f"cd {directory}; echo x > example.jnl", account=account)
+    node.turns()
+    assert directory in node.warnings()[UNWRITTEN]
+
+
 @pytest.mark.xfail(strict=True, raises=AssertionError, reason="it looks like a cache")
 def test_journal_in_a_cache_is_reported_beside_a_used_store(node):
     node.mount(RIGHT)
