@@ -57,6 +57,8 @@ chown partner /srv/ftp
 echo write_enable=YES >> /etc/vsftpd.conf
 chown tftp /srv/tftp
 sed -i 's/--secure/--secure --create --ipv4/' /etc/default/tftpd-hpa
+# Otherwise uptimed saves nothing until the host has been up for an hour.
+sed -i /^LOG_MINIMUM_UPTIME/d /etc/uptimed.conf
 printf '@ 60 SOA ns root 1 60 60 60 60\n@ 60 NS ns\nns 60 A 127.0.0.1\n' > /root/example.zone
 install -o bind /root/example.zone /var/cache/bind
 install -o knot /root/example.zone /var/lib/knot
