@@ -9,6 +9,7 @@ $MUSTER_LAYER names one more layer, built elsewhere, that lies directly on `lab`
 
 import fcntl
 import hashlib
+import json
 import os
 import platform
 import re
@@ -31,6 +32,9 @@ KEPT_PACKAGE_LAYERS = 8
 LAYER_IN_USE = 3 * 3600  # seconds after its last use in which a lab may still run on a layer
 PAGE = "cockpit-muster_*_all.deb"
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}  # the kernel's name -> dpkg's
+
+# The command's mounts and processes end with it, even if it is killed.
+_ISOLATED = ("unshare", "--mount", "--pid", "--mount-proc", "--kill-child")
 
 # Mounts live and die with this shell's mount namespace. $1: lower, $2: upper, $3: work, $4: place.
 # policy-rc.d (invoke-rc.d's documented hook) keeps services from starting during installation.
@@ -160,7 +164,16 @@ def newest_page(checkout: Path) -> Path:
 
 def purge(cache: Path = CACHE) -> None:
     """Remove every cached layer and the test CA."""
-    shutil.rmtree(cache, ignore_errors=True)
+    _remove(cache)
+
+
+def _remove(folder: Path) -> None:
+    """Delete a folder. Unmount first: an interrupted build may have mounted the host's files."""
+    table = json.loads(run_now("findmnt", "--json", "--list", "--output", "TARGET"))
+    for mount in reversed(table["filesystems"]):
+        if folder.resolve() in Path(mount["target"]).parents:
+            run_now("umount", "--lazy", "--no-canonicalize", mount["target"])
+    shutil.rmtree(folder, ignore_errors=True)
 
 
 @contextmanager
@@ -241,9 +254,10 @@ def _build_base(suite: Suite, packages: Sequence[str], target: Path) -> None:
     # The machine's own local settings (mirrors, validity checks) count inside as well.
     settings = sorted((APT_SOURCES / "apt.conf.d").glob("99*"))
     partial = target.with_suffix(".partial")
-    shutil.rmtree(partial, ignore_errors=True)
+    _remove(partial)
     with TemporaryDirectory() as folder:
         run_now(
+            *_ISOLATED,
             "mmdebstrap",
             "--mode=root",
             "--variant=minbase",
@@ -353,7 +367,7 @@ def build_with_apt(
 
 def _build_layer(target: Path, lower: list[Path], script: str, arguments: list[str]) -> None:
     partial = target.with_suffix(".partial")
-    shutil.rmtree(partial, ignore_errors=True)
+    _remove(partial)
     for each in ("layer", "work", "root"):
         (partial / each).mkdir(parents=True)
         (partial / each).chmod(0o755)
