@@ -17,9 +17,10 @@ def point(tmp_path):
     """The place in an unfinished image where mmdebstrap mounts the host's /dev/shm."""
     (tmp_path / "shm").mkdir()
     (tmp_path / "shm/segment").write_text("in use")
-    point = tmp_path / "the cache/base.partial/dev/shm"
-    yield point
-    subprocess.run(["umount", point], capture_output=True, check=False)
+    yield tmp_path / "the cache/base.partial/dev/shm"
+    # A build renames the image. A mount that stays here crashes later runs of pytest.
+    for point in tmp_path.glob("the cache/*/dev/shm"):
+        subprocess.run(["umount", point], capture_output=True, check=False)
 
 
 @pytest.fixture
