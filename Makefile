@@ -161,6 +161,14 @@ tofu gitea node python:
 	    echo 'this needs $(PROGRAMS) in PATH. Or install micromamba, and run: make $@' >&2; exit 1; }; \
 	micromamba create --yes --quiet --prefix '$(CURDIR)/build/$@' --channel conda-forge $(FROM_CONDA)
 
+# The tests never use the host's AWS CLI: one before 2.13 ignores AWS_ENDPOINT_URL, and would call
+# the real AWS. The link has its own folder, because `bin` also has a Python.
+build/aws/command/aws:
+	@command -v micromamba >/dev/null || { echo 'the AWS CLI needs micromamba. Install that.' >&2; exit 1; }
+	rm -rf build/aws
+	micromamba create --yes --quiet --prefix '$(CURDIR)/build/aws' --channel conda-forge 'awscli>=2.13'
+	mkdir $(@D) && ln -s ../bin/aws $@
+
 # .ci/run, the long tests and a third of the soak, on one commit; continues after an interruption.
 # PART='NAME...' selects parts, STATUS=1 only prints the results so far, and SAVE=1 writes a checkpoint.
 .PHONY: release-check
@@ -170,7 +178,7 @@ release-check: venv
 # Installs and builds what the long tests need, so that pytest can run any of them.
 .PHONY: long-deps
 long-deps: tofu gitea python test-deps postgresql-deps packaging-deps cockpit-deps softdog-deps cockpit \
-    $(UPGRADED_FROM:%=build/released/%.deb)
+    build/aws/command/aws $(UPGRADED_FROM:%=build/released/%.deb)
 	@for suite in bookworm trixie; do \
 	    $(PACKAGES) deb $$suite && MUSTER_SUITE=$$suite tests/lab/lab image > /dev/null || exit; \
 	done

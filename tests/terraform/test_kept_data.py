@@ -5,13 +5,13 @@ The real provider runs against a region without machines.
 
 import asyncio
 import json
-import os
 import subprocess
 
 import pytest
 import yaml
 from cfnlint import api as cfn_lint
 
+import aws_cli
 import iam_contract
 from fake_ec2.model import ACCOUNT, IMAGES
 from fake_ec2.testing import aws as aws
@@ -117,7 +117,7 @@ def restore_as_in_the_manual(tofu, region):
     script = "".join(each for each in blocks if "aws backup" in each)
     script = script.replace("-chdir=web ", "").replace("'web'", "'ci'")
     environment = tofu.environment | {"AWS_DEFAULT_REGION": region.estate.region}
-    environment["PATH"] = os.environ["PATH"]
+    environment["PATH"] = aws_cli.search_path()
     subprocess.run(["sh", "-ec", script], cwd=tofu.folder, env=environment, check=True, timeout=600)
 
 

@@ -5,13 +5,13 @@ The real provider and the AWS CLI run against a region without machines.
 
 import asyncio
 import json
-import os
 import subprocess
 from datetime import timedelta
 
 import pytest
 from tests.terraform.test_kept_data import Cluster, on, restore_as_in_the_manual
 
+import aws_cli
 import rehearsed
 from fake_ec2.testing import aws as aws
 from fake_ec2.testing import ca_directory as ca_directory
@@ -35,7 +35,7 @@ LIST, RESTORE, DISCARD, DELETE_ALL = fenced(
 
 
 async def type_in(region, script, code=0, **variables):
-    environment = rehearsed.environment(region) | variables | {"PATH": os.environ["PATH"]}
+    environment = rehearsed.environment(region) | variables | {"PATH": aws_cli.search_path()}
     done = await asyncio.to_thread(
         subprocess.run, ["sh", "-ec", script], env=environment, capture_output=True, text=True
     )

@@ -2,7 +2,6 @@
 
 import asyncio
 import json
-import os
 import re
 import shutil
 import sys
@@ -12,6 +11,7 @@ from pathlib import Path
 import pytest
 from tests.terraform.test_install import resolve_s3_control
 
+import aws_cli
 import postgresql
 import rehearsed
 import releases
@@ -85,15 +85,13 @@ def list_resources(shell):
 def shell(region, tmp_path):
     """Return a workstation of a region without machines."""
     (home := tmp_path / "home").mkdir()
-    path = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
+    path = f"{Path(sys.executable).parent}:{aws_cli.search_path()}"
     own = {"PATH": path, "HOME": str(home), "VPC": region.estate.vpc_id}
     return Tofu(home, rehearsed.environment(region) | own)
 
 
 async def test_package_is_downloaded_without_credentials(shell, tmp_path):
-    package, config = package_in(tmp_path), tmp_path / "config"
-    config.write_text("[default]\ns3 =\n  signature_version = s3v4\n")  # as in version 2 of the CLI
-    shell.environment["AWS_CONFIG_FILE"] = str(config)
+    package = package_in(tmp_path)
     shell.environment["CURL_CA_BUNDLE"] = shell.environment["AWS_CA_BUNDLE"]
     script = f"aws s3 mb s3://$BUCKET; {UPLOAD}; URL=$({PRESIGN}); {DOWNLOAD}"
     shell.environment |= {"BUCKET": "packages", "PACKAGE": str(package)}
