@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from hypothesis import assume, given, settings
+from hypothesis import assume, example, given, settings
 from hypothesis import strategies as st
 
 from generated_specs import (
@@ -17,19 +17,39 @@ from generated_specs import (
 )
 from muster_common.model.config_diff import Place
 from muster_spec.plan import read
+from muster_spec.spec.loader import of_tables
 from muster_spec.spec.schema import Spec
 from muster_spec.tables.constraints import relations
 from played_pcs import configure
 
 
+def with_fence_aws(**options):
+    fencing = {"agent": "fence_aws", "options": options}
+    return of_tables({"cluster": {"name": "web", "size": 2}, "fencing": fencing})
+
+
+def without_default_options(spec):
+    """Drop the fencing options that repeat a default: the CIB does not show that they were set."""
+
+    def without(*names):
+        options = {k: v for k, v in spec.fencing.options.items() if k not in names}
+        return replace(spec, fencing=replace(spec.fencing, options=options))
+
+    built = read.values(made(spec))
+    return without(*(k for k in spec.fencing.options if read.values(made(without(k))) == built))
+
+
 @settings(max_examples=150, deadline=None)
 @given(specs(), st.sampled_from((1, 2, 3, 4)))
+@example(with_fence_aws(power_timeout=80), 2)
+@example(with_fence_aws(power_timeout=80), 1)
+@example(with_fence_aws(power_timeout=120), 1)
 def test_export_returns_the_spec_that_built_the_cluster(spec: Spec, edition: int) -> None:
     spec = replace(spec, cluster=replace(spec.cluster, edition=edition))
     assume(not problems(spec, SUBNET))
     root = made(spec)
     found = exported_from(root, spec)
-    assert canonical(found) == canonical(relations.shortened(spec))
+    assert canonical(found) == canonical(relations.shortened(without_default_options(spec)))
     assert compared(found, root, made(found)).differences == ()
 
 
