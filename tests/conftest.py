@@ -41,6 +41,16 @@ def pytest_collection_finish() -> None:
 
 
 @pytest.fixture(scope="session", autouse=True)
+def repeatable_examples() -> Iterator[None]:
+    """Hypothesis draws constants from the imported modules, which differ between workers."""
+    with pytest.MonkeyPatch.context() as patch:
+        if settings().derandomize:  # it has no setting for this
+            scanned = "hypothesis.internal.conjecture.providers.is_local_module_file"
+            patch.setattr(scanned, lambda _path: False)
+        yield
+
+
+@pytest.fixture(scope="session", autouse=True)
 def cached_aws_models() -> Iterator[None]:
     """Each boto3 session would parse botocore's models again, which is slow."""
     caches = {}
