@@ -72,6 +72,7 @@ LAYERS = {
         checks
         host_setup membership
         bootstrap
+        migration
         maintenance
         survey connection data_volume
         dispatcher for_root

@@ -9,7 +9,7 @@ import signal
 import subprocess
 import sys
 
-from muster_common.host import cluster_mark, time_scale, unmount_helper
+from muster_common.host import time_scale
 from muster_common.host.paths import Paths
 from muster_common.host.runner import HardenedRunner
 from muster_common.pacemaker import live
@@ -20,15 +20,11 @@ from muster_supervisor.loop import Loop
 
 
 def main() -> None:
-    """Supervise until systemd ends this process; `--migrate` is for the package's upgrade."""
+    """Supervise until systemd ends this process."""
     if sys.argv[1:-1] == [drill_data.OPTION]:
         from muster_supervisor import drill_token
 
         sys.exit(drill_token.main(live.Tools(HardenedRunner(), ANSWER), sys.argv[-1]))
-    if sys.argv[1:] == ["--migrate"]:
-        unmount_helper.register_existing()
-        cluster_mark.migrate(Paths(), os.uname().nodename)
-        return
     time_scale.apply()
     os.set_blocking(sys.stdout.fileno(), False)  # the journal stalls with its disk
     if sys.version_info < (3, 11, 4):

@@ -101,6 +101,7 @@ LAUNCHERS = {
     f"{STARTED}/muster-grow": ("muster_supervisor.grow_mount", [APPLICATION]),
     f"{STARTED}/muster-helper": ("muster_helper.__main__", [APPLICATION, LIBRARIES]),
     f"{STARTED}/muster-late-stop": ("muster_agent.fence.late_stop", [APPLICATION]),
+    f"{STARTED}/muster-migrate": ("muster_helper.migration.__main__", [APPLICATION, LIBRARIES]),
     f"{STARTED}/muster-monitor": ("muster_monitor.__main__", [APPLICATION, LIBRARIES]),
     f"{STARTED}/muster-operate": ("muster.jobs.__main__", [APPLICATION, LIBRARIES]),
     f"{STARTED}/muster-package-check": ("muster_supervisor.package_check", [APPLICATION]),

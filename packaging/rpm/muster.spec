@@ -35,8 +35,8 @@ Requires:       pacemaker-cli >= 2.1
 Requires:       corosync >= 3.1
 Requires:       resource-agents
 %ifarch x86_64
-# Clusters of edition 1 and DNS names use Red Hat's AWS agents. Since RHEL 9 the resource agents
-# among them have a package of their own.
+# DNS names use Red Hat's AWS agents, and a spec can choose the others. Since RHEL 9 the resource
+# agents among them have a package of their own.
 Requires:       fence-agents-aws
 Requires:       (resource-agents-cloud if resource-agents >= 4.10)
 %else
@@ -71,7 +71,7 @@ cp -a %{muster_stage}/. %{buildroot}/
 %pre -f %{muster_pre}
 
 %post
-# For this machine's Python; also over the byte code of an older version.
+# For this machine's Python; also over the byte code of the replaced version.
 %{muster_python} -I -X no_debug_ranges /usr/lib/muster/byte_code.py || :
 %{muster_trust}
 # Works in a chroot without a running systemd as well (an image build).
@@ -81,7 +81,7 @@ if [ "$1" -eq 1 ]; then
     # First installation: what 80-muster.preset says. An upgrade keeps what the administrator chose.
     systemctl --no-reload preset %{muster_units} >/dev/null 2>&1 || :
 else
-    /usr/libexec/muster/muster-supervisor --migrate || :
+    /usr/libexec/muster/muster-migrate || :
 fi
 if [ -d /run/systemd/system ]; then
     systemctl daemon-reload >/dev/null 2>&1 || :

@@ -72,6 +72,7 @@ PROGRAMS = {
     "usr/libexec/muster/muster-grow",
     "usr/libexec/muster/muster-helper",
     "usr/libexec/muster/muster-late-stop",
+    "usr/libexec/muster/muster-migrate",
     "usr/libexec/muster/muster-monitor",
     "usr/libexec/muster/muster-operate",
     "usr/libexec/muster/muster-package-check",

@@ -17,6 +17,7 @@ from generated_specs import EMPTY, PARAMETERS, agents
 from muster_common.corosync import corosync_conf
 from muster_common.host import cluster_mark
 from muster_helper.cluster import cib
+from muster_helper.migration.member import mark_member
 from muster_helper.repair.memory import Memory
 from muster_helper.system import spec_history
 from muster_monitor.outbox import Outbox
@@ -139,5 +140,5 @@ def test_upgrade_marks_the_member_for_the_supervisor(tmp_path):
     shutil.copy(SAMPLES / "record-founder.json", record)
     shutil.copy(SAMPLES / "corosync.conf", paths.corosync_conf)
     shutil.copy(SAMPLES / "cib.xml", paths.cib)
-    cluster_mark.migrate(paths, "ip-10-0-0-11")
+    mark_member(paths, "ip-10-0-0-11")
     assert cluster_mark.is_valid(paths)

@@ -4,7 +4,6 @@ The supervisor acts only where the mark names the cluster in corosync.conf. must
 write nor delete it. This module needs only the standard library.
 """
 
-import os
 from contextlib import suppress
 from pathlib import Path
 from xml.etree import ElementTree
@@ -13,9 +12,7 @@ from muster_common import atomic_files
 from muster_common.corosync import corosync_conf
 from muster_common.host.paths import Paths
 from muster_common.pacemaker.attributes import LEAVES
-from muster_common.paths import RECORD_FILE
 
-_RECORD_LIMIT = 1 << 20  # bytes
 _LEAVES = f"instance_attributes/nvpair[@name='{LEAVES}'][@value='true']"
 
 
@@ -32,12 +29,12 @@ def read(paths: Paths) -> str:
 
 def identify(paths: Paths) -> str:
     """Return the uuid of this node's cluster, even if corosync.conf is lost; "" without one."""
-    return _totem(paths, "cluster_uuid") or read(paths)
+    return totem(paths, "cluster_uuid") or read(paths)
 
 
 def is_valid(paths: Paths) -> bool:
     """Return True if the mark names the cluster in corosync.conf."""
-    uuid = _totem(paths, "cluster_uuid")
+    uuid = totem(paths, "cluster_uuid")
     return bool(uuid) and _read(paths.cluster_mark) == uuid
 
 
@@ -62,51 +59,28 @@ def follow_membership(paths: Paths, name: str, *, active: bool, enabled: bool) -
                 if path.exists() and not (active or is_lost):
                     atomic_files.remove(path)
         elif mark.exists():
-            if not active and _is_leaving(paths, name):
+            if not active and is_leaving(paths, name):
                 mark.rename(aside)
-        elif active and aside.exists() and not _is_leaving(paths, name):
+        elif active and aside.exists() and not is_leaving(paths, name):
             aside.rename(mark)
 
 
-def migrate(paths: Paths, name: str) -> None:
-    """Mark a member whose earlier release wrote no mark. Only the package's upgrade calls this.
-
-    musterd's record can only prevent the mark: root's own files must show muster's work too.
-
-    Raises:
-        OSError: the mark cannot be written.
-    """
-    uuid, cluster = _totem(paths, "cluster_uuid"), _totem(paths, "cluster_name")
-    if not uuid or not _is_in_record(paths, uuid) or _is_leaving(paths, name):
-        return
-    devices = _cib(paths).iterfind("configuration/resources//primitive[@class='stonith']")
-    has_device = any(device.get("id") == f"fence-{cluster}" for device in devices)
-    if has_device or f"# muster: members of cluster {cluster} ({uuid})" in _read(paths.hosts):
-        write(paths, uuid)
-
-
-def _is_in_record(paths: Paths, uuid: str) -> bool:
-    try:  # musterd owns the directory, and could leave a link or a pipe there
-        descriptor = os.open(paths.below(RECORD_FILE), os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK)
-        with os.fdopen(descriptor, "rb") as record:
-            return f'"{uuid}"'.encode() in (record.read(_RECORD_LIMIT) or b"")
-    except OSError:
-        return False
-
-
-def _is_leaving(paths: Paths, name: str) -> bool:
-    nodes = _cib(paths).iterfind("configuration/nodes/node")
+def is_leaving(paths: Paths, name: str) -> bool:
+    """Return True if the saved CIB says that this node is leaving."""
+    nodes = saved_cib(paths).iterfind("configuration/nodes/node")
     return any(node.get("uname") == name and node.find(_LEAVES) is not None for node in nodes)
 
 
-def _cib(paths: Paths) -> ElementTree.Element:
+def saved_cib(paths: Paths) -> ElementTree.Element:
+    """Return the CIB on disk, an empty one if it is unreadable."""
     try:
         return ElementTree.fromstring(_read(paths.cib))  # noqa: S314 - written by Pacemaker
     except ElementTree.ParseError:
         return ElementTree.Element("cib")
 
 
-def _totem(paths: Paths, key: str) -> str:
+def totem(paths: Paths, key: str) -> str:
+    """Return a value of corosync.conf's section `totem`, "" without one."""
     try:
         return corosync_conf.parse(_read(paths.corosync_conf)).get("totem", key)
     except corosync_conf.BrokenConfigError:

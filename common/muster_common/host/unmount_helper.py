@@ -7,7 +7,6 @@ is. A failure is ignored: the Filesystem agent then ends the mount's users itsel
 from contextlib import suppress
 
 from muster_common import process
-from muster_common.host import mounts
 
 _OPTION = "helper=muster"
 _TIMEOUT = 5.0  # seconds; resolving a path blocks while an NFS server is silent
@@ -21,12 +20,6 @@ def register(point: str) -> None:
 def register_bind(source: str, point: str) -> None:
     """Register the helper for a bind mount that is about to be made."""
     _record("bind", source, point)
-
-
-def register_existing() -> None:
-    """Register the helper for the stores and directories that an earlier release has mounted."""
-    for each in mounts.of_stores(mounts.parse(mounts.read())):
-        register(str(each.point))
 
 
 def _record(operation: str, *paths: str) -> None:

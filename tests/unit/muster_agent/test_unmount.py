@@ -14,7 +14,9 @@ from muster_agent import ocf
 from muster_agent.data import __main__ as agent
 from muster_agent.data.directory import Directory
 from muster_common.data_directories import MOUNTS
-from muster_common.host import mounts, unmount_helper
+from muster_common.host import mounts
+from muster_common.host.paths import Paths
+from muster_helper.migration.unmounting import register_mounts
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="mounts need root")
 
@@ -115,9 +117,9 @@ def bind():
 
 @pytest.fixture
 def mounted(store):  # noqa: ARG001
-    """Mounted by an earlier release, and then upgraded."""
+    """Mounted without the helper, and then migrated."""
     bind()
-    unmount_helper.register_existing()
+    register_mounts(Paths())
 
 
 @pytest.fixture

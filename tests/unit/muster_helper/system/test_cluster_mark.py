@@ -12,6 +12,7 @@ from muster_common.pacemaker.attributes import LEAVES
 from muster_helper.bootstrap.start_cluster import start
 from muster_helper.bootstrap.write_cluster_files import lay
 from muster_helper.membership.join_token import offer
+from muster_helper.migration.member import mark_member
 from muster_helper.survey import survey
 from muster_spec.protocol.helper_protocol import OfferParams, StartParams, SurveyParams
 
@@ -76,7 +77,7 @@ def test_musterd_cannot_have_a_foreign_cluster_marked(foreign):
     write_record(foreign)
     lay(foreign.host(), LAY)
     start(foreign.host(), StartParams(IDENTITY))
-    cluster_mark.migrate(foreign.paths, NAME)
+    mark_member(foreign.paths, NAME)
     assert not is_marked_after_survey(foreign, "active")
 
 
@@ -109,15 +110,15 @@ def test_upgrade_marks_a_member(node, evidence):
         node.paths.hosts.write_text("")
         write_cib(node, f"fence-{IDENTITY.name}")
     write_record(node)
-    cluster_mark.migrate(node.paths, NAME)
+    mark_member(node.paths, NAME)
     assert cluster_mark.is_valid(node.paths)
 
 
 def test_upgrade_does_not_mark_a_node_whose_record_is_not_of_this_cluster(foreign):
     write_cib(foreign, f"fence-{IDENTITY.name}")
     record = write_record(foreign, "cd" * 16)
-    cluster_mark.migrate(foreign.paths, NAME)
+    mark_member(foreign.paths, NAME)
     record.unlink()
     os.mkfifo(record)  # must not block the upgrade
-    cluster_mark.migrate(foreign.paths, NAME)
+    mark_member(foreign.paths, NAME)
     assert not cluster_mark.is_valid(foreign.paths)

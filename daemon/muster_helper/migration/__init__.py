@@ -1,0 +1,1 @@
+"""Brings what earlier releases have stored to its present form."""
