@@ -57,10 +57,8 @@ def test_the_defaults_are_those_of_the_code() -> None:
     assert f'| `prove` | `"{whole.fencing.prove}"` |' in words
     rows = [line.split("|")[1:] for line in sections()["[fencing]"].splitlines()]
     told = {row[0].strip(" `"): [cell.strip(" `") for cell in row[1:]] for row in rows if row}
-    for column, (agent, edition) in enumerate(
-        [("fence_muster", 2), ("fence_aws", 2), ("fence_aws", 1)]
-    ):
-        spec = schema.Spec(schema.Cluster("web", 2, edition), fencing=Fencing(agent))
+    for column, agent in enumerate(["fence_muster", "fence_aws"]):
+        spec = schema.Spec(schema.Cluster("web", 2, 6), fencing=Fencing(agent))
         for setting in stonith.device_options(spec, members, "eu-west-1", AGENT):
             if setting.name not in {"pcmk_host_map", "region", "filter"}:
                 assert told[setting.name][column] == setting.value

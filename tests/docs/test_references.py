@@ -163,11 +163,11 @@ def test_each_check_finds_a_mistake(check, text):
     assert len(list(check(text, ROOT / "README.md"))) == 1
 
 
-# What released packages name in messages, units, manual pages, schemas and generated files.
+# What the last release's package names in messages, units, manual pages, schemas and generated files.
 RELEASED = """
 auto-scaling.md automatic-recovery.md aws.md cli.md clients.md configuration.md image.md journal.md
 messages.md monitoring.md operations.md#other-programs operations.md#remote-nodes postgresql.md
-recovery.md replacing-nodes.md security.md#node-states upgrading.md#from-020 upgrading.md#from-030
+recovery.md replacing-nodes.md security.md#node-states upgrading.md
 user-data.md workloads.md#copies zone-loss.md#risks
 """
 
