@@ -202,6 +202,7 @@ STATUS_PATH = ("muster.__main__", "muster.cli.main", "muster.commands.status")
 LIGHT = {
     "argparse", "collections", "dataclasses", "datetime", "enum", "importlib", "json", "os",
     "socket", "stat", "sys", "time", "types", "typing",
+    "contextlib", "http", "queue", "threading", "urllib",
 }  # fmt: skip
 
 # --- Pacemaker's tools ------------------------------------------------------------------------
@@ -534,7 +535,7 @@ WRONG = [
     (arrows_of_client, "client/muster/image/x.py", "import boto3", "boto3"),
     (arrows_of_client, "client/muster/cli/x.py", "def f():\n    import boto3", "boto3"),
     (standard_library_only, "common/muster_common/aws/x.py", "def f():\n    import boto3", "boto3"),
-    (status_path, "client/muster/cli/main.py", "import http.client", "http.client"),
+    (status_path, "client/muster/cli/main.py", "import asyncio", "asyncio"),
     (pacemaker_tools, "daemon/muster_agent/x.py", 'run(["cibadmin", "-Q"])', "cibadmin"),
     (pacemaker_tools, "daemon/muster_supervisor/liveness.py", 'run("/sbin/crm_mon")', "crm_mon"),
     (sizes, "client/muster/cli/x.py", "def f():\n" + "    x = 1\n" * 69, "f has 70 lines"),

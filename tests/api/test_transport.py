@@ -4,9 +4,12 @@ import asyncio
 import signal
 import socket
 import threading
-from collections.abc import AsyncIterator, Iterator
+import time
+from collections.abc import AsyncIterator, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from concurrent.futures import TimeoutError as FutureTimeoutError
+from contextlib import contextmanager, suppress
+from itertools import chain, repeat
 from pathlib import Path
 
 import pytest
@@ -231,3 +234,98 @@ def test_permission_error_names_the_allowed_users() -> None:
     assert "usermod -aG muster" in reading.fix
     changing = explain(PermissionError(), ADMIN_SOCKET)
     assert (changing.why, changing.fix) == ("it requires root", "run it with sudo")
+
+
+CHUNKED = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
+SIZED = b"HTTP/1.1 200 OK\r\nContent-Length: "
+
+
+@contextmanager
+def answering(folder: Path, pieces: Iterable[bytes], pause: float = 0.0) -> Iterator[str]:
+    """Yield the path of a socket that answers one request with these bytes."""
+
+    def serve() -> None:
+        with listener.accept()[0] as connection, suppress(OSError):
+            connection.recv(4096)
+            for piece in pieces:
+                connection.sendall(piece)
+                time.sleep(pause)
+
+    path = folder / "raw.sock"
+    with socket.socket(socket.AF_UNIX) as listener, ThreadPoolExecutor(1) as threads:
+        listener.bind(str(path))
+        listener.listen()
+        threads.submit(serve)
+        yield str(path)
+
+
+@pytest.mark.parametrize(
+    ("answer", "error"),
+    [
+        (b"", UnreachableError),
+        (SIZED + b"9\r\n\r\n{}", UnreachableError),
+        (SIZED + b"9" * 30 + b"\r\n\r\n{}", UnreachableError),
+        (CHUNKED + b"2\r\n{}\r\n", UnreachableError),
+        (b"SSH-2.0-OpenSSH_9.2\r\n\r\n", UnintelligibleError),
+        (b"HTTP/1.1 200 OK\r\nX: " + b"x" * 100_000, UnintelligibleError),
+    ],
+    ids=["none", "short", "huge length", "no last chunk", "not HTTP", "long header"],
+)
+def test_truncated_or_malformed_response_is_an_error(tmp_path, answer, error) -> None:
+    with answering(tmp_path, [answer]) as path, pytest.raises(error):
+        Transport(path).status()
+
+
+@pytest.mark.parametrize("start", [b"HTTP/1.1 200 OK\r\nX: ", SIZED + b"9999\r\n\r\n"])
+def test_timeout_covers_a_response_that_trickles(tmp_path, start) -> None:
+    with (
+        answering(tmp_path, chain([start], repeat(b" ", 1000)), pause=0.02) as path,
+        pytest.raises(UnreachableError) as caught,
+    ):
+        Transport(path, seconds=0.2).status()
+    assert caught.value.late
+
+
+def test_size_limit_covers_what_follows_the_body(tmp_path) -> None:
+    trailers = repeat(b"X: " + b"x" * 60_000 + b"\r\n")
+    with (
+        answering(tmp_path, chain([CHUNKED + b"2\r\n{}\r\n0\r\n"], trailers)) as path,
+        pytest.raises(UnintelligibleError),
+    ):
+        Transport(path).status()
+
+
+def test_event_survives_timeouts_between_any_of_its_bytes(tmp_path) -> None:
+    answer = CHUNKED + b"2\r\n{}\r\n4\r\n\n[]\n\r\n0\r\n\r\n"
+    lines = []
+    with (
+        answering(tmp_path, (bytes([each]) for each in answer), pause=0.005) as path,
+        Transport(path).events(follow=True) as stream,
+    ):
+        while not stream.ended:
+            lines += stream.take(0.001)
+    assert lines == ["{}", "[]"]
+
+
+def test_endless_event_is_aborted(tmp_path) -> None:
+    endless = chain([b"HTTP/1.1 200 OK\r\n\r\n"], repeat(b"x" * 65_536))
+    with answering(tmp_path, endless) as path, pytest.raises(UnintelligibleError) as caught:
+        Transport(path).recorded_events()
+    assert caught.value.why == "a line is too long"
+
+
+@pytest.mark.parametrize("events", [0, 10**6], ids=["silent", "more than is taken"])
+def test_closed_stream_leaves_no_thread(tmp_path, events) -> None:
+    done = threading.Event()
+
+    def answer() -> Iterator[bytes]:
+        yield CHUNKED
+        yield from repeat(b"3\r\n{}\n\r\n", events + 1)
+        done.wait(20)
+
+    with answering(tmp_path, answer()) as path:
+        before = set(threading.enumerate())
+        with Transport(path).events(follow=True) as stream:
+            assert stream.take(20)[0] == "{}"
+        assert set(threading.enumerate()) <= before
+        done.set()

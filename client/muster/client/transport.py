@@ -3,8 +3,18 @@
 import os
 import socket
 import time
+from contextlib import suppress
+from http.client import (
+    HTTPConnection,
+    HTTPException,
+    HTTPResponse,
+    IncompleteRead,
+    RemoteDisconnected,
+)
+from queue import Empty, Queue
+from threading import Thread
+from urllib.parse import quote
 
-from muster.client.http1 import Response, request
 from muster.errors import (
     ClientError,
     NotAllowedError,
@@ -22,16 +32,54 @@ from muster_api.constants import (
 )
 from muster_api.json_fields import decode, text
 
-ANSWER_LIMIT = 8 * 1024 * 1024  # bytes of one document; 16 nodes take a few tens of KiB
+TYPE_CHECKING = False  # typing's own constant costs 4 ms of import
+if TYPE_CHECKING:
+    from typing import Any
+
+ANSWER_LIMIT = 8 * 1024 * 1024  # bytes of one response; 16 nodes take a few tens of KiB
 ACTIVATION = 30.0  # seconds: the request may start musterd first (socket activation)
 LINE_LIMIT = 1024 * 1024  # bytes of one event
 RECEIVE = 65_536  # bytes
+LINES_AT_ONCE = 4_096  # after that many, `take` returns although more have arrived
+READ_AHEAD = 64  # reads of an event stream that the caller has not taken yet
 DAEMON = "/usr/sbin/musterd"  # the deb and the RPM install it; pip does not
 
 
-def _connect(path: str, seconds: float) -> socket.socket:
-    """Return a connected socket whose operations time out after `seconds`."""
-    connection = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
+class _BoundedSocket(socket.socket):
+    """A socket with limits for a whole response; http.client has a timeout only for each read."""
+
+    deadline = 0.0
+    received = 0
+
+    def recv_into(self, *arguments: "Any", **options: "Any") -> int:
+        self.settimeout(max(self.deadline - time.monotonic(), 0.001))
+        count = super().recv_into(*arguments, **options)
+        self.received += count
+        if self.received > ANSWER_LIMIT:
+            raise UnintelligibleError(
+                "cannot read musterd's response",
+                why=f"it is larger than {ANSWER_LIMIT} bytes",
+                fix="systemctl status musterd",
+            )
+        return count
+
+
+def _request(
+    connection: socket.socket, method: str, target: str, body: bytes | None = None
+) -> HTTPResponse:
+    """Send a request; return the response, on which `begin` has yet to be called."""
+    headers = {"Accept": "application/json", "Connection": "close"}
+    if body is not None:
+        headers["Content-Type"] = "application/json"
+    http = HTTPConnection("localhost")
+    http.sock = connection
+    http.request(method, target, body, headers)
+    # `getresponse` would close the socket, which another thread uses to end an event stream.
+    return HTTPResponse(connection, method=method)
+
+
+def _connect(connection: socket.socket, path: str, seconds: float) -> None:
+    """Connect a socket, whose operations then time out after `seconds`."""
     connection.settimeout(max(seconds, 0.001))
     try:
         try:
@@ -41,7 +89,6 @@ def _connect(path: str, seconds: float) -> socket.socket:
     except OSError as error:
         connection.close()
         raise explain(error, path) from error
-    return connection
 
 
 def _queue_up(connection: socket.socket, path: str, seconds: float) -> None:
@@ -101,7 +148,23 @@ def explain(error: OSError, path: str) -> ClientError:
     return UnreachableError(what, why=f"{path}: {error.strerror or error}", fix=logs)
 
 
-def _check(response: Response, body: bytes, asked: str) -> None:
+def _incomplete() -> UnreachableError:
+    return UnreachableError(
+        "musterd's response is incomplete",
+        why="the connection was closed early",
+        fix="sudo journalctl -u musterd -n 50",
+    )
+
+
+def _unintelligible(error: Exception) -> UnintelligibleError:
+    return UnintelligibleError(
+        "the response on musterd's socket is not valid HTTP",
+        why=repr(error)[:100],
+        fix="muster --version; systemctl status musterd",
+    )
+
+
+def _check(response: HTTPResponse, body: bytes, asked: str) -> None:
     """Raise RefusedError unless the status is 2xx (problem document: RFC 9457)."""
     if 200 <= response.status < 300:
         return
@@ -119,23 +182,47 @@ def _check(response: Response, body: bytes, asked: str) -> None:
 
 def _quoted(word: str) -> str:
     """Return a word as one segment of a path."""
-    from urllib.parse import quote  # lazy import: `muster status` does not need it
-
     return quote(word, safe="")
+
+
+def _exchange(path: str, method: str, target: str, body: bytes | None, seconds: float) -> bytes:
+    """Send a request and return the body of a successful response, within `seconds` in all."""
+    with _BoundedSocket(socket.AF_UNIX) as connection:
+        connection.deadline = time.monotonic() + seconds
+        _connect(connection, path, seconds)
+        try:
+            with _request(connection, method, target, body) as response:
+                response.begin()
+                answer = response.read(ANSWER_LIMIT)  # a bare `read` allocates any declared length
+        except (IncompleteRead, RemoteDisconnected) as error:
+            raise _incomplete() from error
+        except OSError as error:
+            raise explain(error, path) from error
+        except (HTTPException, ValueError) as error:
+            raise _unintelligible(error) from error
+    if response.length:  # what is left of Content-Length
+        raise _incomplete()
+    _check(response, answer, f"{method} {target}")
+    return answer
 
 
 class EventStream:
     """`GET /v1/events`: one line of JSON per event. A context manager.
 
+    A thread reads the response, because http.client cannot resume a read that has timed out.
+
     Attributes:
         ended: the stream is complete, or musterd closed the connection.
+        has_response: whether the response has begun.
     """
 
-    def __init__(self, connection: socket.socket) -> None:
-        self.ended = False
+    def __init__(self, connection: socket.socket, response: HTTPResponse) -> None:
+        self.ended = self.has_response = False
         self._connection = connection
-        self._response = Response()
-        self._rest = b""
+        self._received = Queue[list[str] | ClientError | None](READ_AHEAD)  # None ends it
+        self._reader = Thread(target=self._read, args=(response,), daemon=True)
+        connection.settimeout(None)
+        self._reader.start()
 
     def __enter__(self) -> "EventStream":
         """Return itself."""
@@ -147,12 +234,14 @@ class EventStream:
 
     def close(self) -> None:
         """Close the connection."""
+        with suppress(OSError):  # it is closed already
+            self._connection.shutdown(socket.SHUT_RDWR)
+        while self._reader.is_alive():
+            with suppress(Empty):
+                self._received.get_nowait()  # the reader may be waiting for room
+            self._reader.join(0.001)
         self._connection.close()
-
-    @property
-    def has_response(self) -> bool:
-        """Whether the response has begun."""
-        return self._response.status != 0
+        self.ended = True
 
     def take(self, seconds: float | None) -> list[str]:
         """Return new lines, waiting up to `seconds` (None: no limit) for the first.
@@ -163,35 +252,43 @@ class EventStream:
             ClientError: musterd rejected the request, or the response is not a stream of lines.
         """
         lines: list[str] = []
-        deadline = None if seconds is None else time.monotonic() + seconds
-        while not lines and not self.ended:
-            left = None if deadline is None else deadline - time.monotonic()
-            if left is not None and left <= 0:
-                break
-            self._connection.settimeout(left)
-            try:
-                data = self._connection.recv(RECEIVE)
-            except TimeoutError:
-                break
-            except OSError:  # reset: the daemon was killed
-                data = b""
-            lines = self._add(data)
+        with suppress(Empty):
+            while not self.ended and len(lines) < LINES_AT_ONCE:
+                item = self._received.get(not lines, None if seconds is None else max(seconds, 0))
+                if isinstance(item, list):
+                    lines += item
+                    continue
+                self.ended = True
+                if item is not None:
+                    raise item
         return lines
 
-    def _add(self, data: bytes) -> list[str]:
-        """Take received bytes (none: closed) and return the lines they complete."""
-        if not data:
-            self.ended = True
-        self._rest += self._response.feed(data)
-        self.ended = self.ended or self._response.done
-        if self._response.status >= 300 and not self.ended:
-            return []
-        if self.ended and self.has_response:
-            _check(self._response, self._rest, "GET /v1/events")
-        elif len(self._rest) > LINE_LIMIT + RECEIVE:
-            raise UnintelligibleError("cannot read musterd's events", why="a line is too long")
-        *lines, self._rest = self._rest.split(b"\n")
-        return [line.decode("utf-8", "replace") for line in lines if line.strip()]
+    def _read(self, response: HTTPResponse) -> None:
+        failure = None
+        try:
+            with response:
+                response.begin()
+                self.has_response = True
+                if response.status >= 300:
+                    _check(response, response.read(LINE_LIMIT), "GET /v1/events")
+                self._read_lines(response)
+        except (OSError, IncompleteRead):
+            pass  # the daemon was killed, or `close` was called
+        except (HTTPException, ValueError) as error:
+            failure = _unintelligible(error)
+        except ClientError as error:
+            failure = error
+        finally:
+            self._received.put(failure)
+
+    def _read_lines(self, response: HTTPResponse) -> None:
+        rest = b""
+        while data := response.read1(RECEIVE):
+            *complete, rest = (rest + data).split(b"\n")
+            if lines := [line.decode("utf-8", "replace") for line in complete if line.strip()]:
+                self._received.put(lines)
+            if len(rest) > LINE_LIMIT:
+                raise UnintelligibleError("cannot read musterd's events", why="a line is too long")
 
 
 class Transport:
@@ -222,10 +319,7 @@ class Transport:
 
     def metrics(self) -> str:
         """Return `GET /metrics`: Prometheus text."""
-        asked = "GET /metrics"
-        data = request("GET", "/metrics")
-        response, answer = self._exchange(self._status_socket, data, asked, self._seconds)
-        _check(response, answer, asked)
+        answer = _exchange(self._status_socket, "GET", "/metrics", None, self._seconds)
         return answer.decode("utf-8", "replace")
 
     def preflight(self) -> dict[str, object]:
@@ -289,14 +383,14 @@ class Transport:
 
     def events(self, *, follow: bool) -> EventStream:
         """Return the recorded events as a stream, and with `follow` new ones too."""
-        connection = _connect(self._status_socket, self._seconds)
-        stream = EventStream(connection)
+        connection = socket.socket(socket.AF_UNIX)
+        _connect(connection, self._status_socket, self._seconds)
         try:
-            connection.sendall(request("GET", f"/v1/events?follow={int(follow)}"))
+            response = _request(connection, "GET", f"/v1/events?follow={int(follow)}")
         except OSError as error:
             connection.close()
             raise explain(error, self._status_socket) from error
-        return stream
+        return EventStream(connection, response)
 
     def recorded_events(self) -> list[dict[str, object]]:
         """Return the events since musterd started.
@@ -333,9 +427,7 @@ class Transport:
         """
         asked = f"{method} {target}"
         limit = self._seconds if seconds is None else seconds
-        response, answer = self._exchange(path, request(method, target, body), asked, limit)
-        _check(response, answer, asked)
-        document = decode(answer)
+        document = decode(_exchange(path, method, target, body, limit))
         if document is None:
             raise UnintelligibleError(
                 "cannot read musterd's response",
@@ -343,30 +435,3 @@ class Transport:
                 fix="muster --version; systemctl status musterd",
             )
         return document
-
-    def _exchange(
-        self, path: str, data: bytes, asked: str, seconds: float
-    ) -> tuple[Response, bytes]:
-        """Send a request and return the whole response, within `seconds` in all."""
-        deadline = time.monotonic() + seconds
-        response, parts, size = Response(), [], 0
-        with _connect(path, seconds) as connection:
-            try:
-                connection.sendall(data)
-                while not response.done:
-                    connection.settimeout(max(deadline - time.monotonic(), 0.001))
-                    received = connection.recv(RECEIVE)
-                    if not received:
-                        response.close()
-                        break
-                    parts.append(response.feed(received))
-                    size += len(parts[-1])
-                    if size > ANSWER_LIMIT:
-                        raise UnintelligibleError(
-                            "cannot read musterd's response",
-                            why=f"the response to {asked} is larger than {ANSWER_LIMIT} bytes",
-                            fix="systemctl status musterd",
-                        )
-            except OSError as error:
-                raise explain(error, path) from error
-        return response, b"".join(parts)

@@ -21,16 +21,17 @@ from muster.client.transport import EventStream
 from muster.commands import status as status_command
 from muster.errors import UnreachableError
 
-# What a status may import beyond the interpreter's own start and this package. http.client (email,
-# ssl), asyncio, dataclasses (inspect) and typing each cost more than they give here.
+# What a status may import beyond the interpreter's own start, http.client and this package.
+# asyncio, dataclasses (inspect) and typing each cost more than they give here.
 ALLOWED = {
     *("argparse", "array", "collections", "copyreg", "datetime", "enum", "errno", "functools"),
     *("gettext", "importlib", "itertools", "json", "keyword", "locale", "math", "opcode"),
     *("operator", "re", "reprlib", "select", "selectors", "socket", "sre", "struct", "types"),
-    *("warnings", "muster", "muster_api"),
+    *("warnings", "muster", "muster_api", "contextlib", "heapq", "queue", "threading"),
     "io",  # Python 3.15 no longer imports it at its start
 }
 PROGRAM = """
+import http.client
 import sys
 before = set(sys.modules)
 from muster.cli.main import main
