@@ -28,6 +28,7 @@ ALLOWED = {
     *("gettext", "importlib", "itertools", "json", "keyword", "locale", "math", "opcode"),
     *("operator", "re", "reprlib", "select", "selectors", "socket", "sre", "struct", "types"),
     *("warnings", "muster", "muster_api", "contextlib", "heapq", "queue", "threading"),
+    "weakrefset",
     "io",  # Python 3.15 no longer imports it at its start
 }
 PROGRAM = """
