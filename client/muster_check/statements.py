@@ -337,7 +337,6 @@ def scaling_group(scope: Scope) -> list[Statement]:
     """Allow a node to work with its own Auto Scaling group."""
     reads = [
         "autoscaling:DescribeAutoScalingGroups",
-        "autoscaling:DescribeAutoScalingInstances",  # for the script of releases up to 0.2.0
         "autoscaling:DescribeInstanceRefreshes",
         "autoscaling:DescribeLifecycleHooks",
     ]

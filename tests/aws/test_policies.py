@@ -82,8 +82,7 @@ def nodes(recorded: Recorded) -> set[str]:
 
 def test_scaling_group_policy_allows_only_calls_of_the_daemon(recorded: Recorded) -> None:
     ours = {action for call in recorded["node"] for action in needed(call)}
-    of_old_script = {"autoscaling:DescribeAutoScalingInstances"}
-    assert allowed(shipped("scaling-group-policy.json")) - ours == of_old_script
+    assert allowed(shipped("scaling-group-policy.json")) <= ours
 
 
 def test_balancer_policy_allows_the_calls_of_the_daemon(recorded: Recorded) -> None:
