@@ -31,7 +31,7 @@ _TABLES = ("cluster", "discovery", "corosync", "remote", "monitoring", "auto-sca
 _FIRST_STAND_IN = IPv4Address("192.0.2.1")  # RFC 5737
 _FILE_SYSTEM_STAND_IN = "fs-00000000"
 _KEY = "KEY"  # the module fills in its keys, whose ARNs may be unknown when it plans
-_PROTOCOL = "1"  # as in the module's spec.tf
+_PROTOCOL = "2"  # as in the module's spec.tf
 
 
 class QueryError(ValueError):
@@ -152,17 +152,13 @@ def _outline(settings: Settings) -> Json:
         "efs": {
             "created": sorted({each.name for each in spec.efs if not each.file_system}),
             "given": sorted({each.name for each in spec.efs if each.file_system}),
-            **({"can_list": True} if spec.efs else {}),  # this release has `derive --efs`
         },
         "packages": {"deb": _packages(spec, "nfs-common"), "rpm": _packages(spec, "nfs-utils")},
     }
 
 
 def _has_data_on_disk(spec: Spec) -> bool:
-    """Return True if a shared disk has `format` or `data`.
-
-    Only these get snapshots by default: the specs of 0.3.0 must plan no new resources.
-    """
+    """Return True if a shared disk has `format` or `data`. Only these get snapshots by default."""
     used = {data.on for each in spec.resource for data in each.directories}
     return any(each.name in used or _format(each) for each in spec.shared_disk)
 
@@ -182,12 +178,11 @@ def _packages(spec: Spec, nfs_client: str) -> list[str]:
 
 
 def _details(spec: Spec, region: str, account: str, *, data_volume: bool) -> Json:
-    """Return all else that the module takes from a valid spec, in its oldest edition."""
+    """Return all else that the module takes from a valid spec."""
     scope = Scope(region, account, spec.cluster.name, spec.discovery.tag)
     granted = policy.for_spec(spec, region, account)
     return {
         "name": spec.cluster.name,
-        "edition": spec.edition,
         "floating_ips": [
             {
                 "private_ip": str(each.private_ip),

@@ -265,35 +265,6 @@ def generic() -> dict[str, list[Statement]]:
     }
 
 
-def module_template() -> str:
-    """Return the statements from which the Terraform module selects where muster is missing."""
-    scope = Scope("${region}", "${account}", "${name}", "${tag}")
-    found = [
-        statements.describe(scope, _DESCRIBED),
-        statements.inspect_peers(scope),
-        *statements.fence(scope),
-        statements.secondary_address(scope),
-        statements.elastic_address(scope),
-        statements.overlay_address(scope, [""]),
-        statements.route_table_roles([]),
-        *statements.dns_names(scope, {"": []}),
-        statements.attach_volumes(scope),
-        statements.allocate_address(scope),
-        statements.create_volumes(scope, [], size=0, iops=0),
-        statements.modify_volumes(scope),
-        statements.tag_on_creation(scope, addresses=False, volumes=False),
-        statements.token(scope),
-        statements.publish_alerts([]),
-        statements.put_events(scope, []),
-        statements.put_metrics(),
-        *statements.volume_keys(scope, []),
-        statements.secret_key(scope, ""),
-        statements.topic_keys([]),
-        statements.only_imds_v2(),
-    ]
-    return document(found).replace("arn:aws:", "arn:${partition}:")
-
-
 def document(found: Iterable[Statement]) -> str:
     """Return the statements as a policy document."""
     return json.dumps({"Version": "2012-10-17", "Statement": [*found]}, indent=2) + "\n"

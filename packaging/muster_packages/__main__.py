@@ -45,11 +45,9 @@ def main(arguments: list[str]) -> int:
 def _node_policies() -> None:
     from muster_check import policy
 
-    texts = {f"aws/{name}": policy.document(found) for name, found in policy.generic().items()}
-    texts["terraform/files/statements.json.tftpl"] = policy.module_template()
-    for name, text in texts.items():
-        path = ROOT / "packaging" / name
-        path.write_text(text, encoding="utf-8")
+    for name, found in policy.generic().items():
+        path = ROOT / "packaging" / "aws" / name
+        path.write_text(policy.document(found), encoding="utf-8")
         print(path.relative_to(ROOT))
 
 

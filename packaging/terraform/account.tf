@@ -20,9 +20,8 @@ locals {
   # The PostgreSQL agent creates its secret with this key. Another account's is only for the token.
   login_key_tags = var.secret_key_arn == null ? {} : {
     for each in local.key_statements.secret : "muster:secret-key" => var.secret_key_arn
-    if each.Sid == "EncryptDatabaseLogin" && startswith(var.secret_key_arn, "${local.arn.kms}:") && !local.names_older_edition
+    if each.Sid == "EncryptDatabaseLogin" && startswith(var.secret_key_arn, "${local.arn.kms}:")
   }
-  names_older_edition = contains(local.outline.given, "cluster.edition") && try(local.outline.spec.cluster.edition < 6, false)
 
   bucket_key_statements = [
     for arn in compact([var.bucket_key_arn]) : {

@@ -7,8 +7,8 @@ locals {
   group_name   = "muster-${var.name}"
 
   # What only a new instance can get. The spec is not part of it: `muster apply` changes running nodes.
-  # Neither is a data volume's present size or performance; the first ones keep earlier digests the same.
-  # But no volume shrinks, so a size below the first one needs new instances.
+  # Neither is a data volume's present size or performance; the digest has the first ones.
+  # A state may hold a size below the first one, and its digest must stay: a new one replaces all nodes.
   machine = substr(sha256(jsonencode(concat(
     [
       local.image_id, var.instance_type, var.root_volume_gib, var.volume_key_arn, var.key_name, var.cloud_config, sort(var.security_group_ids),

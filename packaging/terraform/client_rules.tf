@@ -2,8 +2,8 @@
 #
 # A block may be unknown when planning, so it cannot be a key. Each has a numbered slot instead, and keeps
 # it while other blocks come and go: a rule that moved to another key would be deleted and created again.
-# The blocks of the first apply have their positions in that list, which are also the keys in a state of
-# muster 0.2.0 or 0.3.0. A later block has its slot in its rule's description.
+# The blocks of the first apply have their positions in that list, which are also the keys in a state
+# without `first_clients`. A later block has its slot in its rule's description.
 
 locals {
   client_groups = merge({ node = aws_security_group.node }, { for each in aws_security_group.load_balancer : "load_balancer" => each })
@@ -57,7 +57,7 @@ locals {
     })
   }
 
-  # By the beginning of their rules' keys. That of one TCP port is its number, as in earlier states.
+  # By the beginning of their rules' keys. That of one TCP port is only its number.
   client_ports = {
     node = {
       for each in local.service_ranges :

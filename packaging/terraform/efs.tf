@@ -27,7 +27,7 @@ locals {
 
 # The answer is null if only the provider has credentials for the account.
 data "external" "efs" {
-  count = length(local.efs_names) > 0 && can(local.outline.efs.can_list) ? 1 : 0
+  count = length(local.efs_names) > 0 ? 1 : 0
 
   program = concat(var.muster_command, [
     "derive", "--efs=${var.name}", "--region=${data.aws_region.this.region}", "--account=${data.aws_caller_identity.this.account_id}",

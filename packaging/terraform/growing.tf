@@ -10,7 +10,7 @@ locals {
   # Nothing has changed in the plan that first records the settings.
   modifies_volumes = [
     for index, each in data.aws_ebs_volumes.attached :
-    length(each.ids) > 0 && terraform_data.first_volume[index].input.plan != local.plan_id && !local.is_unchecked
+    length(each.ids) > 0 && terraform_data.first_volume[index].input.plan != local.plan_id
   ]
 }
 
@@ -49,8 +49,6 @@ resource "terraform_data" "grown_volumes" {
       var.muster_command,
       ["data", "grow", "--cluster=${var.name}", "--region=${data.aws_region.this.region}"],
       [for name, value in local.volume_settings[0] : "--${name}=${value}" if value != null],
-      # Unless the spec names edition 5 or later, a smaller size is for new nodes.
-      lookup(local.answer, "edition", 1) < 5 ? ["--keep-larger"] : [],
     )
     command = local.modifies_volumes[0] ? "--device=${local.data_device}" : "exit 0"
   }
@@ -81,6 +79,6 @@ locals {
 check "data_volume_size" {
   assert {
     condition     = length(local.volumes_of_other_size) == 0
-    error_message = "These data volumes differ from size_gib, which new nodes get: ${join(", ", local.volumes_of_other_size)}. If they are larger, raise size_gib or replace their nodes. If they are smaller: muster data grow --cluster ${var.name} --size ${try(var.data_volume.size_gib, 0)}"
+    error_message = "These data volumes differ from size_gib, which new nodes get: ${join(", ", local.volumes_of_other_size)}. If they are larger, raise size_gib, since no volume shrinks. If they are smaller: muster data grow --cluster ${var.name} --size ${try(var.data_volume.size_gib, 0)}"
   }
 }

@@ -9,7 +9,7 @@ data "aws_caller_identity" "this" {}
 
 locals {
   arn = {
-    for service in ["autoscaling", "backup", "ec2", "events", "kms", "secretsmanager", "ssm"] :
+    for service in ["autoscaling", "backup", "ec2", "kms", "ssm"] :
     service => "arn:${data.aws_partition.this.partition}:${service}:${data.aws_region.this.region}:${data.aws_caller_identity.this.account_id}"
   }
 

@@ -62,7 +62,7 @@ resource "aws_cloudwatch_metric_alarm" "warning" {
   evaluation_periods  = 15
   datapoints_to_alarm = 10
 
-  # Nodes of muster 0.5.0 lack these metrics, and silence is no recovery.
+  # Silence is no recovery, and the alarm `unhealthy` reports it.
   treat_missing_data = "ignore"
 
   alarm_actions = aws_sns_topic.alarm[*].arn

@@ -2,7 +2,7 @@
 #
 # The tables of the first apply may be created by it, and an unknown id cannot be a key. Their keys are
 # therefore the positions that they had then, ADDRESS/0 and so on, which `first_routes` remembers. These
-# are also the keys in a state of muster 0.2.0. A table that is added later has the key ADDRESS/ID.
+# are also the keys in a state without it. A table that is added later has the key ADDRESS/ID.
 
 locals {
   first_route_target = concat(aws_network_interface.first_route_target[*].id, aws_instance.node[*].primary_network_interface_id, [null])[0]

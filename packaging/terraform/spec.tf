@@ -1,5 +1,5 @@
 # muster reads the spec, with the nodes' own loader; this file only passes it on, and validates it
-# against the module's inputs. basic_spec.tf has the one exception.
+# against the module's inputs.
 #
 # No count or for_each may depend on an unknown value, and the input `spec` may hold ids from the same
 # apply. So muster answers twice. `local.outline` is always known when planning, because its query has
@@ -7,7 +7,7 @@
 
 locals {
   query = {
-    protocol = "1"
+    protocol = "2"
     path     = var.spec_file == null ? "" : var.spec_file
     file     = var.spec_file == null ? "" : filebase64(var.spec_file)
   }
@@ -79,31 +79,19 @@ locals {
   )
 }
 
+# An error quotes the line with the advice.
 data "external" "outline" {
-  count = local.is_basic ? 0 : 1
-
-  program = concat(var.muster_command, ["derive"])
+  program = concat(var.muster_command, ["derive"]) # If muster is missing or too old, run `pipx install .` in a checkout of the module's release.
   query   = merge(local.query, { user_data = "#cloud-config\n${yamlencode({ muster = local.outline_spec })}" })
 }
 
 # Never created. If the outline is unknown, its error is the only one, and quotes the line with the advice.
 resource "terraform_data" "known_outline" {
-  count = length([for each in data.external.outline : 1 if each.result.json == ""]) # With this spec, replace the module's depends_on with launch_after.
+  count = data.external.outline.result.json == "" ? 1 : 0 # Replace the module's depends_on with launch_after, and use no unknown value in the spec's settings.
 }
 
 locals {
-  # For a basic spec, and for muster 0.3.0, which does not answer these.
-  no_storage = {
-    disks    = { count = length(lookup(local.basic, "shared-disk", [])[*]), created = [], have_data = false }
-    efs      = { created = [], given = [] }
-    packages = { deb = [], rpm = [] }
-  }
-  no_storage_details = { volumes = [], file_systems = {}, efs_ids = {}, services_without_data = [] }
-
-  outline = merge(
-    local.no_storage,
-    concat([for each in data.external.outline : jsondecode(each.result.json)], [local.basic_outline])[length(terraform_data.known_outline)],
-  )
+  outline = [jsondecode(data.external.outline.result.json)][length(terraform_data.known_outline)]
 
   discovery = local.outline.spec.discovery
   remote    = local.outline.spec.remote
@@ -146,18 +134,9 @@ locals {
   )
 }
 
-locals {
-  muster_is_optional = local.is_basic && join(" ", var.muster_command) == "muster"
-
-  # muster 0.2.0 has no `derive`.
-  if_installed = ["/bin/sh", "-c", "if \"$@\" --help >/dev/null 2>&1; then exec \"$@\"; fi; echo '{\"json\": \"{}\"}'", "sh"]
-}
-
 # With a condition or depends_on, any pending change would defer this check from plan to apply.
 data "external" "spec" {
-  count = local.muster_is_optional && !fileexists("/bin/sh") ? 0 : 1
-
-  program = concat(local.muster_is_optional ? local.if_installed : [], var.muster_command, ["derive"])
+  program = concat(var.muster_command, ["derive"])
 
   query = merge(local.query, {
     user_data   = "#cloud-config\n${yamlencode({ muster = local.mapping })}"
@@ -168,9 +147,7 @@ data "external" "spec" {
 }
 
 locals {
-  answer       = jsondecode(concat(data.external.spec[*].result.json, ["{}"])[0])
-  is_unchecked = length(local.answer) == 0
-  derived      = merge(local.no_storage_details, [local.answer, local.basic_details][local.is_basic ? 1 : 0])
+  derived = jsondecode(data.external.spec.result.json)
 
   floating_ips = local.derived.floating_ips
   secondaries  = [for each in local.floating_ips : each.private_ip if each.kind == "secondary-ip"]

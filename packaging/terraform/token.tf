@@ -7,7 +7,7 @@ locals {
   token_source = local.outline.secret.source == "secretsmanager" ? "name = \"${local.outline.secret.name}\"" : "source = \"${local.outline.secret.source}\""
 }
 
-# Not part of terraform_data.founding, whose record in an older state cannot gain a key.
+# Not part of terraform_data.founding, whose record in an existing state cannot gain a key.
 resource "terraform_data" "token_source" {
   input = local.token_source
 
@@ -55,7 +55,7 @@ resource "aws_secretsmanager_secret_version" "token" {
   }
 }
 
-# muster 0.2.0 gave the version no label. Adding it here would also make that version current again.
+# A state may hold a version without the label. Adding it here would also make that version current again.
 check "token_version" {
   assert {
     condition = alltrue([for each in aws_secretsmanager_secret_version.token : contains(each.version_stages, local.token_label)])

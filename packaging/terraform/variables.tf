@@ -82,7 +82,7 @@ variable "muster_command" {
 }
 
 variable "launch_after" {
-  description = "Resources or modules that must exist before the nodes, such as the VPC's NAT gateways. Prefer it to `depends_on`, which works only with a basic `spec`."
+  description = "Resources or modules that must exist before the nodes, such as the VPC's NAT gateways. Use it in place of `depends_on`, which keeps muster from reading the spec when planning."
   type        = any
   default     = null
 }

@@ -87,11 +87,6 @@ def test_the_shipped_file_is_current(name):
     assert shipped == policy.document(policy.generic()[name]), "run `make policy stack`"
 
 
-def test_the_statements_of_the_terraform_module_are_current():
-    shipped = (PACKAGING / "terraform/files/statements.json.tftpl").read_text(encoding="utf-8")
-    assert shipped == policy.module_template(), "run `make policy`"
-
-
 @pytest.mark.parametrize("example", EXAMPLES, ids=lambda path: path.name)
 def test_an_example_gets_a_valid_part_of_the_generic_policy(example):
     found = printed(example.read_text(encoding="utf-8")).values()

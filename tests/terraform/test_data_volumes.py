@@ -48,18 +48,12 @@ async def test_no_change_deletes_or_detaches_a_data_volume(region, aws, tmp_path
     in_use = [each for each in map(region.estate.volumes.get, volumes()) if each.attachments]
     assert [each.size for each in in_use] == [60, 60]
 
-    tofu.variables["spec"]["cluster"]["edition"] = 5
     for size in (40, 55):  # below the first size, and above it
         tofu.variables["data_volume"] = {"size_gib": size}
         with pytest.raises(AssertionError, match=r"cannot\s+shrink"):
             await asyncio.to_thread(tofu.apply)
     [template] = region.estate.launch_templates.values()
-    assert len(template.versions) == 2
-
-    del tofu.variables["spec"]["cluster"]["edition"]
-    tofu.variables["data_volume"] = {"size_gib": 40}
-    await asyncio.to_thread(tofu.apply)  # for new nodes
-    assert (len(template.versions), [each.size for each in in_use]) == (3, [60, 60])
+    assert (len(template.versions), [each.size for each in in_use]) == (2, [60, 60])
 
     tofu.variables["data_volume"] = None
     assert not [each for each in await asyncio.to_thread(tofu.changes) if "aws_instance" in each]

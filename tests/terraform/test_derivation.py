@@ -2,7 +2,6 @@
 
 import asyncio
 import json
-import re
 import tomllib
 from ipaddress import IPv4Address
 
@@ -101,7 +100,7 @@ SPELLINGS = {
         Shared-Disk = { Volume = "VOL-0123456789ABCDEF0" }
     """,
 }
-BASIC = {
+MAPPINGS = {
     "empty": "",
     "values": """
         corosync = { links = "2" }
@@ -151,7 +150,7 @@ module "each" {
 
 output "user_data" { value = { for name, each in module.each : name => each.user_data } }
 """
-# Everything that muster 0.2.0 allowed to be unknown while planning, as when the VPC is new too.
+# Everything that may be unknown while planning, as when the VPC is new too.
 COMPUTED = """
 resource "terraform_data" "new" {}
 locals { id = terraform_data.new.id }
@@ -174,6 +173,8 @@ module "computed" {
       { private_ip = local.id, elastic_ip = local.id },
       { kind = "dns", name = local.id, hosted_zone = local.id },
     ]
+    alert = [{ id = "a", path = "muster:sns", recipient = [{ value = local.id }] }]
+    shared_disk = [{ volume = local.id }]
     backup = { bucket = local.id }
     efs = [{ name = "new" }, { name = "given", file_system = "fs-${local.id}" }]
     resource = [{
@@ -281,26 +282,10 @@ async def compared_plan(tofu):
     return planned
 
 
-def basic(text):
-    """Return a spec without what muster 0.2.0 lacked."""
-    database = r'\[\[resource]]\n.*\nagent = "ocf:muster:postgresql"\n.*\n.*\n'
-    return re.sub(f"backup = .*|{database}", "", text)
-
-
-async def test_basic_specs_get_the_same_without_muster(region, tmp_path):
-    mappings = {**BASIC, "features": basic(FEATURES), "own": basic(OWN_PARTS)}
-    alert = 'alert = [{ id = "a", path = "muster:sns", recipient = [{ value = local.id }] }]'
-    computed = re.sub("backup = .*", f"{alert}\nshared_disk = [{{ volume = local.id }}]", COMPUTED)
-    computed = re.sub("efs = .*", "", computed).replace("muster:postgresql", "heartbeat:pgsql")
-    tofu = await root(region, tmp_path, ROOT + computed, {}, mappings)
-    tofu.hide_muster()
-    assert len(below(await compared_plan(tofu), "module.computed.aws_route.overlay[")) == 2
-
-
 async def test_routes_rules_and_permissions_equal_those_of_the_nodes_spec(region, tmp_path):
     files = {**shipped(), **SPELLINGS, "twice": TWICE, "features": FEATURES}
     mappings = {**SPELLINGS, "features": FEATURES, "own": OWN_PARTS, "remote": "Remote.Max = 1"}
-    tofu = await root(region, tmp_path, ROOT + COMPUTED, files, mappings | BASIC)
+    tofu = await root(region, tmp_path, ROOT + COMPUTED, files, mappings | MAPPINGS)
     planned = await compared_plan(tofu)
     snapshots = planned['module.each["hcl-features"].aws_iam_role_policy.snapshots[0]']["policy"]
     assert [fault for each in json.loads(snapshots)["Statement"] for fault in faults(each)] == []

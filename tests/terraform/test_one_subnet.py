@@ -70,7 +70,7 @@ async def test_apply_keeps_a_rotated_token(tofu, aws):
 
 @pytest.mark.soak
 async def test_version_without_the_label_is_kept_and_reported(tofu, aws):
-    """The state of muster 0.2.0, after a rotation."""
+    """A state whose version never had the label, after a rotation."""
     await asyncio.to_thread(tofu.apply, f"-target={VERSION}")
     first = (await aws.call("secretsmanager", "get_secret_value", **SECRET))["VersionId"]
     label = {**SECRET, "VersionStage": "terraform"}

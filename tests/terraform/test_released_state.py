@@ -1,4 +1,4 @@
-"""The root modules of earlier releases still plan, and their states keep their resources."""
+"""The states that users may hold keep their resources."""
 
 import asyncio
 import shutil
@@ -47,16 +47,25 @@ async def changes(tofu, *words):
     }
 
 
-@pytest.mark.parametrize("muster", ["current", "missing", "without derive"])
-async def test_state_of_0_2_0_plans_only_the_corrected_policies(region, tmp_path, muster):
+async def test_state_of_0_2_0_plans_only_the_corrected_policies(region, tmp_path):
     tofu = root("0.2.0", region, tmp_path)
-    if muster != "current":
-        program = tofu.hide_muster() / "muster"
+    shutil.copyfile(STATE, tofu.folder / "terraform.tfstate")
+    assert await changes(tofu, "-refresh=false") == POLICIES | ALARMS
+
+
+@pytest.mark.parametrize("muster", ["missing", "without derive"])
+async def test_plan_without_muster_gives_one_error_that_says_what_to_install(
+    region, tmp_path, muster
+):
+    tofu = root("0.2.0", region, tmp_path)
+    program = tofu.hide_muster() / "muster"
     if muster == "without derive":
         program.write_text("#!/bin/sh\nexit 2\n")
         program.chmod(0o755)
     shutil.copyfile(STATE, tofu.folder / "terraform.tfstate")
-    assert await changes(tofu, "-refresh=false") == POLICIES | ALARMS
+    refused = await asyncio.to_thread(tofu.run, "plan", "-refresh=false", codes=(1,))
+    assert refused.stderr.count("\nError: External Program") == 1
+    assert "pipx install" in refused.stderr
 
 
 @pytest.mark.soak
@@ -69,19 +78,18 @@ async def test_first_plan_after_0_2_0_refuses_another_route_table(region, tmp_pa
 
 
 @pytest.mark.soak
-async def test_depends_on_works_without_muster_and_replaces_nothing(region, tmp_path):
+async def test_a_change_in_launch_after_replaces_nothing(region, tmp_path):
     tofu = root("0.2.0", region, tmp_path)
-    with_muster = dict(tofu.environment)
-    tofu.hide_muster()
+    main = tofu.folder / "main.tf"
+    main.write_text(main.read_text().replace("depends_on", "launch_after"))
     tofu.variables |= {"gateways": 1, "load_balancer": {}}
     await asyncio.to_thread(tofu.apply)
-    tofu.environment = with_muster
     assert await changes(tofu) == {}
     tofu.variables["gateways"] = 2
-    assert set((await changes(tofu)).values()) == {"update"}
+    assert set((await changes(tofu)).values()) <= {"update"}
 
     # A later client's block may be unknown when planning.
-    main, known = tofu.folder / "main.tf", "data.aws_vpc.this.cidr_block"
+    known = "data.aws_vpc.this.cidr_block"
     unknown = '"10.${length(terraform_data.gateway[1].id)}.0.0/16"'
     main.write_text(main.read_text().replace(known, f"{unknown}, {known}"))
     await asyncio.to_thread(tofu.apply)
@@ -99,7 +107,7 @@ async def test_state_of_0_3_0_keeps_its_resources(region, tmp_path):
 
 
 @pytest.mark.soak
-async def test_depends_on_with_a_newer_spec_gives_one_error_with_the_advice(region, tmp_path):
+async def test_depends_on_gives_one_error_with_the_advice(region, tmp_path):
     tofu = root("0.3.0", region, tmp_path)
     main = tofu.folder / "main.tf"
     main.write_text(main.read_text().replace("launch_after", "depends_on"))

@@ -2,7 +2,6 @@
 
 import argparse
 import json
-import secrets
 import sys
 
 from muster.aws import Aws
@@ -50,7 +49,8 @@ def run(options: argparse.Namespace, context: Context) -> int:
         raise UsageError(
             "standard input is no query of this release's Terraform module",
             why=str(error),
-            fix="install muster from the same release as the module",
+            fix="replace the module with the copy that `muster init` writes into a new folder,"
+            " or install muster from the same release as the module",
         ) from error
     try:
         report, answer = derivation.answer(query)
@@ -60,7 +60,6 @@ def run(options: argparse.Namespace, context: Context) -> int:
     if answer is None:
         context.complain(*problems)
         raise ClientError(f"{report.file} is invalid")
-    # The nonce lets the module of 0.3.0 recognize the plan that first records its routes.
-    answer |= {"warnings": "\n".join(problems), "nonce": secrets.token_hex(8)}
+    answer["warnings"] = "\n".join(problems)
     context.say(json.dumps({"json": json.dumps(answer)}))  # the protocol allows only strings
     return Exit.OK

@@ -114,7 +114,7 @@ run "ranges_and_udp_are_opened" {
     condition = { for key, each in aws_vpc_security_group_ingress_rule.client : key => "${each.ip_protocol} ${each.from_port} ${each.to_port}" } == {
       "53/0" = "tcp 53 53", "udp/53-53/0" = "udp 53 53", "tcp/7000-7009/0" = "tcp 7000 7009"
     }
-    error_message = "Each range needs one rule, and a TCP port the key of earlier releases."
+    error_message = "Each range needs one rule, and a TCP port its number as the key."
   }
 
   assert {

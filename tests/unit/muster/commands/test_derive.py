@@ -33,7 +33,7 @@ def muster(monkeypatch, tmp_path):
 
 def query(mapping, file=None, **more):
     fields = {
-        "protocol": "1",
+        "protocol": "2",
         "path": "" if file is None else "muster.toml",
         "file": base64.b64encode((file or "").encode()).decode(),
         "user_data": f"#cloud-config\nmuster: {json.dumps(mapping)}\n",
@@ -136,6 +136,14 @@ def test_an_archive_with_a_wildcard_gets_no_policy(muster):
     assert muster("derive", given=given)[:2] == (1, "")
 
 
-@pytest.mark.parametrize("given", ["", "[]", "{}", query({}, protocol="2")])
+@pytest.mark.parametrize("given", ["", "[]", "{}", query({}, protocol="3")])
 def test_another_query_is_a_usage_error(muster, given):
     assert muster("derive", given=given)[:2] == (2, "")
+
+
+@pytest.mark.parametrize("place", [{}, PLACE])
+def test_the_module_of_0_6_0_is_told_how_to_update(muster, place):
+    """Without the key `edition` in the answer, it would roll the nodes onto smaller volumes."""
+    code, out, err = muster("derive", given=query(WEB, protocol="1", **place))
+    assert (code, out) == (2, "")
+    assert "replace the module" in err
