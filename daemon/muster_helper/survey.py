@@ -175,7 +175,6 @@ def _with_cluster(facts: NodeFacts, found: Snapshot, identity: Identity, spec: S
         remotes=remotes,
         health_checks=health_checks.kinds(live),
         local_data=_list_local_data(live, nodes),
-        data_users=tuple(sorted(local_data.read_rule(live).data_users))[:MANY],
         commit_obstacles=tuple(each[:SENTENCE] for each in commit_fence.obstacles(live)),
         leaving=tuple(sorted(cib.leaving(live) & nodes)),
         moves=tuple(
@@ -206,7 +205,7 @@ def unprepared(found: Snapshot, spec: Spec | None) -> tuple[Problem, ...]:
     try:
         if units[systemd.FIREWALLD].running:
             left += [FIREWALL_CLOSED(zone=zone) for zone in firewalld.closed(host)]
-            blocked = firewalld.closed_to_databases(host, spec)
+            blocked = firewalld.closed_to_databases(found, spec)
             left += [FIREWALL_BLOCKS_DATABASE(zone=zone, port=port) for zone, port in blocked]
         if not aws_cli_profile.region(host):
             left.append(AWS_PROFILE_WITHOUT_REGION(path=host.paths.aws_config))

@@ -4,24 +4,29 @@ A packet is matched against the zone of its source, else of its interface, else 
 (firewalld.zones(5)). Both the runtime and the permanent configuration are considered.
 """
 
+import json
 import re
 import shlex
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import replace
 from ipaddress import IPv4Network
 from xml.etree import ElementTree
 
-from muster_common import postgresql_options
+from muster_common import atomic_files, postgresql_options
 from muster_common.errors import HelperError
 from muster_common.host.runner import require_success
 from muster_common.messages.host import FIREWALL_NOT_CHANGED, FIREWALLD_NOT_ANSWERING
+from muster_helper.checks.snapshot import Snapshot
 from muster_helper.system.node import Host
 from muster_spec import workloads
+from muster_spec.protocol.node_facts import CorosyncConfig
+from muster_spec.shapes import adapter
 from muster_spec.spec.schema import Spec
 
 SERVICE = "high-availability"  # firewalld's own: pcsd, corosync, pacemaker_remote, dlm
 PEER_PORT = 7224
-_OPENS_DATABASES = 6  # the first such edition; before, the owner may have limited the sources
+_SETTLED = "firewalld-databases.json"  # resource -> the ports that it has had, the latest last
 _TIMEOUT = 60.0  # seconds; firewall-cmd is a Python program that waits for the daemon
 _ASK = 15.0  # seconds; typically a few milliseconds over D-Bus
 _NAME, _PATH = "org.fedoraproject.FirewallD1", "/org/fedoraproject/FirewallD1"
@@ -40,17 +45,60 @@ def closed(host: Host) -> tuple[str, ...]:
     )
 
 
-def closed_to_databases(host: Host, spec: Spec | None) -> list[tuple[str, int]]:
-    """Return the zones and ports that muster's PostgreSQL still needs. Raises HelperError."""
-    if spec is None or spec.edition < _OPENS_DATABASES:
+def closed_to_databases(found: Snapshot, spec: Spec | None) -> list[tuple[str, int]]:
+    """Return the zones and ports that muster's PostgreSQL still needs, and record the settled ones.
+
+    A port is opened to all sources, and an owner may have limited those. So it is opened only
+    once: for a new node or database, or in a zone in which the database's former port is open.
+
+    Raises:
+        HelperError: firewalld does not respond.
+    """
+    if spec is None:
         return []
-    own = tuple(each for each in spec.resource if each.agent == postgresql_options.AGENT)
-    return [
-        (zone, port)
-        for _, port, _ in workloads.port_ranges(replace(spec, resource=own))
-        for zone in _zones(host)
-        if not _has_port(host, zone, port)
-    ]
+    host, wanted = found.host, dict(_list_databases(spec))
+    stored = _read_settled(host)
+    settled = dict(stored or {})
+    if stored is None and _is_in_cluster(found):
+        settled = {name: [port] for name, port in wanted.items()}
+    needed = []
+    for name, port in wanted.items():
+        former = settled.get(name, [])
+        is_new = all(port not in ports for ports in settled.values())
+        if zones := _find_closed(host, port, former) if is_new else []:
+            needed += [(zone, port) for zone in zones]
+        else:
+            settled[name] = [*(each for each in former if each != port), port]
+    if settled != stored:
+        with suppress(OSError):  # the next survey tries again
+            atomic_files.replace(host.paths.state / _SETTLED, json.dumps(settled).encode(), 0o600)
+    return needed
+
+
+def _list_databases(spec: Spec) -> Iterator[tuple[str, int]]:
+    for each in (each for each in spec.resource if each.agent == postgresql_options.AGENT):
+        for _, port, _ in workloads.port_ranges(replace(spec, resource=(each,))):
+            yield each.id, port
+
+
+def _read_settled(host: Host) -> dict[str, list[int]] | None:
+    try:
+        text = host.read(host.paths.state / _SETTLED) or ""
+        return adapter(dict[str, list[int]]).validate_json(text)
+    except ValueError:
+        return None
+
+
+def _is_in_cluster(found: Snapshot) -> bool:
+    if found.kind is CorosyncConfig.ABSENT:  # a remote node, or a member that has lost the file
+        return found.host.paths.pacemaker_key.exists()
+    return found.kind is not CorosyncConfig.STUB
+
+
+def _find_closed(host: Host, port: int, former: list[int]) -> list[str]:
+    """Return the zones that lack a port, except those that lack its predecessor too."""
+    zones = (zone for zone in _zones(host) if not _has_port(host, zone, port))
+    return [zone for zone in zones if not former or _has_port(host, zone, former[-1])]
 
 
 def admit(host: Host, zone: str) -> None:

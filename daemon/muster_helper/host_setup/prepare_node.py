@@ -120,7 +120,7 @@ def _firewall(host: Host, found: Snapshot, params: PrepareParams) -> Iterator[st
         firewalld.admit(host, zone)
         opened = f"{firewalld.SERVICE} and port {firewalld.PEER_PORT}/tcp"
         yield f"firewalld allows {opened} in zone {zone}"
-    for zone, port in firewalld.closed_to_databases(host, _read_spec(host, params)):
+    for zone, port in firewalld.closed_to_databases(found, _read_spec(host, params)):
         firewalld.admit_port(host, zone, port)
         yield f"firewalld allows PostgreSQL's port {port}/tcp in zone {zone}"
 

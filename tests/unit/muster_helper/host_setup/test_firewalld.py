@@ -83,26 +83,81 @@ def add_database(node, agent="ocf:muster:postgresql", options=""):
     node.paths.spec.write_text(f"{node.paths.spec.read_text()}\n{entry}{clone}")
 
 
-def list_blocked(node, edition=6):
-    found = survey(node.host(), SurveyParams(edition=edition)).unprepared
+def list_blocked(node):
+    found = survey(node.host(), SurveyParams()).unprepared
     return {f"{each.params['port']}/tcp" for each in found if "port" in each.params}
 
 
+def list_opened(node, firewalld):
+    """Survey and prepare as musterd does; return the databases' open ports."""
+    before, blocked = firewalld.open["public"], list_blocked(node)
+    prepare(node.host(), PrepareParams())
+    assert (firewalld.open["public"] - before, list_blocked(node)) == (blocked, set())
+    return firewalld.open["public"] - OPENED
+
+
+def edit(node, old, new):
+    node.paths.spec.write_text(node.paths.spec.read_text().replace(old, new))
+
+
+def join(node, conf="totem {\n  cluster_name: web\n}\n"):
+    """Give the node a cluster's files; without `conf`, those of a remote node."""
+    node.paths.corosync_conf.unlink(missing_ok=True)
+    for path, text in ((node.paths.corosync_conf, conf), (node.paths.pacemaker_key, "key")):
+        if text:
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(text)
+
+
 @pytest.mark.parametrize(
-    ("edition", "database", "ports"),
+    ("database", "ports"),
     [
-        (6, {}, {"5432/tcp"}),
-        (6, {"options": "port = 5544"}, {"5544/tcp"}),
-        (6, {"agent": "ocf:heartbeat:pgsql"}, set()),
-        (5, {}, set()),
+        ({}, {"5432/tcp"}),
+        ({"options": "port = 5544"}, {"5544/tcp"}),
+        ({"agent": "ocf:heartbeat:pgsql"}, set()),
     ],
 )
-def test_port_of_musters_database_is_opened(node, firewalld, edition, database, ports):
+def test_port_of_musters_database_is_opened_on_a_new_node(node, firewalld, database, ports):
     add_database(node, **database)
-    assert list_blocked(node, edition) == ports
-    prepare(node.host(), PrepareParams(edition=edition))
-    assert firewalld.open == {"public": OPENED | ports}
-    assert list_blocked(node, edition) == set()
+    assert list_opened(node, firewalld) == ports
+
+
+@pytest.mark.parametrize("files", [{}, {"conf": ""}], ids=["member", "remote"])
+def test_closed_port_of_an_upgraded_node_stays_closed(node, firewalld, files):
+    add_database(node, options="port = 5432")
+    join(node, **files)
+    assert list_opened(node, firewalld) == set()
+    for old, new in (("5432", "5544"), ("5544", "5432"), ('id = "db"', 'id = "renamed"')):
+        edit(node, old, new)
+        assert list_opened(node, firewalld) == set()
+
+
+def test_damaged_record_opens_nothing_on_a_member(node, firewalld):
+    add_database(node)
+    join(node)
+    list_blocked(node)
+    (node.paths.state / "firewalld-databases.json").write_text('{"db": 1}')
+    assert list_opened(node, firewalld) == set()
+
+
+def test_new_port_of_an_upgraded_member_is_opened_where_the_former_is_open(node, firewalld):
+    add_database(node, options="port = 5432")
+    join(node)
+    for scope in ([], ["--permanent"]):
+        firewalld.command(["firewall-cmd", *scope, "--zone=public", "--add-port=5432/tcp"])
+    firewalld.bound = {"vpc": {"sources": ["10.0.0.0/16"]}}
+    firewalld.lets_in("vpc")
+    assert list_blocked(node) == set()
+    edit(node, "5432", "5544")
+    assert list_opened(node, firewalld) == {"5432/tcp", "5544/tcp"}
+    assert firewalld.open["vpc"] == OPENED
+
+
+def test_port_that_the_owner_has_closed_is_not_opened_again(node, firewalld):
+    add_database(node)
+    assert list_opened(node, firewalld) == {"5432/tcp"}
+    firewalld.open["public"] = OPENED
+    assert list_opened(node, firewalld) == set()
 
 
 def test_port_in_a_permanent_range_is_open(node, firewalld):
@@ -113,10 +168,11 @@ def test_port_in_a_permanent_range_is_open(node, firewalld):
     assert (closed(node), list_blocked(node)) == ([], set())
 
 
-@pytest.mark.usefixtures("firewalld")
-def test_formed_member_opens_the_port_of_a_new_database(node):
+def test_formed_member_opens_the_port_of_a_new_database(node, firewalld):
+    join(node)
     prepare(node.host(), PrepareParams())
     add_database(node)
     found = survey(node.host(), SurveyParams())
     facts = replace(found, corosync=CorosyncConfig.OURS, running=True, trusted=True)
     assert member_step(facts, need_proof=False).step.verb is Verb.PREPARE
+    assert list_opened(node, firewalld) == {"5432/tcp"}
