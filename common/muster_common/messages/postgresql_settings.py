@@ -14,13 +14,6 @@ PLAN_SETTINGS_REFUSED = Message(
     "{why}",
     "correct the setting, or install on every node what it needs",
 )
-PLAN_NEEDS_UPGRADE = Message(
-    "postgresql-plan-needs-upgrade",
-    "{nodes} may not understand the option {name} of {resource}; nothing was changed",
-    "it has not reported its settings, so it may run muster 0.3.0",
-    "upgrade muster there and let the database start. Until then, write settings as NAME=VALUE"
-    " words on one line, and use no new option",
-)
 
 # --- a new port ---
 

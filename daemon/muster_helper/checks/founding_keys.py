@@ -18,8 +18,6 @@ from muster_spec.spec.schema import Spec
 from muster_spec.tables import corosync, nodes
 from muster_spec.tables.facts import Facts
 
-_STATES_EDITION = 5  # earlier ones accept a state that is meant for later nodes or clusters
-
 
 def find_in_corosync(spec: Spec, changed: Collection[str], conf: Section) -> Iterator[Problem]:
     """Yield the changes that corosync.conf does not have."""
@@ -37,8 +35,6 @@ def find_in_cib(
     spec: Spec, former: Spec, changed: Collection[str], facts: Facts, cib: Element
 ) -> Iterator[Problem]:
     """Yield the states that the spec newly asks for, and that the cluster does not have."""
-    if spec.edition < _STATES_EDITION:
-        return
     is_requested = "founding.maintenance" in changed and spec.founding.maintenance
     if is_requested and not cib_reader.may_be_in_maintenance(cib):
         yield messages.MAINTENANCE_FIXED()

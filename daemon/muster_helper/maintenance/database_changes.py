@@ -11,14 +11,14 @@ from dataclasses import dataclass, replace
 from typing import Any
 from xml.etree.ElementTree import Element
 
-from muster_common import postgresql_options, postgresql_settings
+from muster_common import postgresql_options
 from muster_common.errors import HelperError
 from muster_common.host.runner import require_success
 from muster_common.messages import postgresql_settings as messages
 from muster_common.messages.cluster.running import COMMAND_FAILED
 from muster_common.model.config_diff import Comparison
-from muster_common.pacemaker import cib_reader, cluster_state, crm_mon
-from muster_common.pacemaker.attributes import SETTINGS_CONSENT, SETTINGS_STAGE
+from muster_common.pacemaker import cib_reader, cluster_state
+from muster_common.pacemaker.attributes import SETTINGS_CONSENT
 from muster_common.pacemaker.transition import Action
 from muster_helper.checks.guards import refuse
 from muster_helper.checks.snapshot import Snapshot
@@ -29,7 +29,6 @@ from muster_spec.cib.pcs import scalar
 from muster_spec.spec.schema import Spec
 
 _TRIED = {"settings", "archive", "extensions", "port"}
-_GROUPS_EDITION = 5  # earlier ones allow a port with fewer rules: those may have had no clients
 _TIMEOUT = 240.0  # seconds; typically 2
 
 
@@ -72,25 +71,23 @@ class Trials:
 
 
 def with_trials(
-    found: Snapshot, spec: Spec, written: Mapping[str, Any], plan: Comparison, trials: Trials
+    found: Snapshot, spec: Spec, plan: Comparison, trials: Trials
 ) -> tuple[Comparison, dict[str, str]]:
     """Return the plan with the agent's effects, and the attributes by which `apply` allows them.
 
     Args:
         found: the running cluster.
         spec: the wanted one.
-        written: the tables of its file, as they are.
         plan: the comparison of both.
         trials: runs them.
 
     Raises:
-        HelperError: PostgreSQL or a member would refuse the options.
+        HelperError: PostgreSQL would refuse the options, or its new port is closed.
     """
     consents = {}
     for resource in (each for each in spec.resource if each.agent == postgresql_options.AGENT):
         instances = _instances(found, resource.id)
         former, planned = read_options(found.cib, resource.id), _planned(plan, resource.id)
-        _require_understood(found, resource.id, written, instances)
         if not planned.keys() & _TRIED:
             continue
         result = trials.begin(resource.id, former, former | planned).result()
@@ -119,11 +116,9 @@ def _check_port(
     except HelperError as unanswered:
         why = f"{resource} restarts on all nodes, and its new port may be closed: {unanswered}"
         return replace(plan, effects_unknown=why)
-    if obstacle is None:
-        return plan
-    if obstacle.code != messages.PLAN_GROUP_SHUTS_OUT.code or spec.edition >= _GROUPS_EDITION:
+    if obstacle is not None:
         refuse(obstacle)
-    return replace(plan, effects_unknown=f"{resource} restarts on all nodes, and {obstacle.why}")
+    return plan
 
 
 def _merged(
@@ -131,7 +126,8 @@ def _merged(
 ) -> tuple[Action, ...]:
     """Return the agent's effects in place of Pacemaker's reloads.
 
-    Pacemaker itself restarts an instance for a new port, and one that 0.3.0 has started.
+    Pacemaker itself restarts an instance for a new port, and one that was started by an agent
+    without reloadable options.
     """
     own = [each for each in predicted if each.resource == resource]
     restarted = {each.node for each in own if each.action != "reload"}
@@ -156,26 +152,6 @@ def _instances(found: Snapshot, resource: str) -> _Instances:
         [each.node for each in running if each.role == "Promoted"],
         sorted(each.node for each in running if each.role != "Promoted"),
     )
-
-
-def _require_understood(
-    found: Snapshot, resource: str, written: Mapping[str, Any], instances: _Instances
-) -> None:
-    """Refuse what a member with 0.3.0 could not read: every member gets the file as it is."""
-    reported = crm_mon.attribute_values(found.cluster, SETTINGS_STAGE + resource)
-    silent = sorted({*instances.primary, *instances.standbys} - reported.keys())
-    entries = written.get("resource", [])
-    for entry in entries if isinstance(entries, list) else [entries]:
-        options = entry.get("options", {}) if entry.get("id") == resource and silent else {}
-        for name, value in options.items():
-            is_text = name != "settings" or postgresql_settings.is_stored(str(value))
-            if (
-                name in {"extensions", "create_roles"}
-                or isinstance(value, dict | list)
-                or not is_text
-            ):
-                nodes = ", ".join(silent)
-                refuse(messages.PLAN_NEEDS_UPGRADE(resource=resource, name=name, nodes=nodes))
 
 
 def read_options(cib: Element, resource: str) -> dict[str, str]:

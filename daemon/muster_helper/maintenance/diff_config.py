@@ -1,12 +1,12 @@
 """`compare`: diffs the running cluster against the root-owned spec. Read-only."""
 
-from collections.abc import Collection, Iterator
 from contextlib import suppress
 from dataclasses import replace
 from itertools import chain
 from xml.etree.ElementTree import Element
 
 from muster_common.errors import HelperError
+from muster_common.messages.migration import MIGRATION_FIRST
 from muster_common.model.config_diff import Comparison, Scope, Values
 from muster_helper.bootstrap import node_attributes
 from muster_helper.bootstrap.build_cib import built, facts_for, made_of, wanted
@@ -15,13 +15,12 @@ from muster_helper.checks.guards import refuse, unless_of_cluster, unless_runnin
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import agent_swap, cib, stonith_device
 from muster_helper.maintenance import fresh_starts, grow_disks, pcs_dialect, prediction
+from muster_helper.migration.configuration import is_outdated, migrated
 from muster_helper.system import spec_history
 from muster_helper.system.node import Host
 from muster_spec.plan import build, diff, read
 from muster_spec.protocol.helper_protocol import CompareParams
-from muster_spec.protocol.members import Member
-from muster_spec.spec import editions, node_names
-from muster_spec.spec.loader import Settings
+from muster_spec.spec import agent_sets
 from muster_spec.spec.schema import Spec
 
 
@@ -42,6 +41,7 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
     unless_running(found)
     given = wanted(host, inputs)
     members.known(found, given, inputs.identity)
+    _unless_migration_first(found.cib, given, params)
     if {"resource", "address"}.intersection(params.changed):
         for problem in chain(
             services.introduced(host, given, found.cib),
@@ -73,8 +73,7 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
         outside, _ = read.observed(other, facts, found.cib, found.conf)
         return {**outside, **read.values(cib.parse(made.decode()))}
 
-    others = _other_editions(settings, facts.members) if editions.KEY in params.changed else ()
-    change = diff.Change(params.changed, [values_of(each) for each in others])
+    change = diff.Change(params.changed)
     if host.proposed_spec is None:  # previews would displace the applied version
         spec_history.remember(host, settings)
     former, known = spec_history.former(host, given, dict(params.applied))
@@ -85,11 +84,13 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
     ):
         refuse(problem)
     is_known = grow_disks.KEY in known or grow_disks.KEY not in params.changed
-    volumes = grow_disks.plan(host, spec, facts, former if is_known else None)
+    volumes = grow_disks.plan(host, spec, facts, former if is_known else None, params.changed)
     if known:
         with suppress(HelperError):  # it may need an agent or an Elastic IP that is gone
             change = replace(change, former=values_of(former), known=known)
-    wanted_values, live = {**ours, **read.values(whole)}, {**theirs, **read.values(swap.after)}
+    # What the migration is going to change is neither drift nor part of a plan.
+    live = {**theirs, **read.values(migrated(swap.after, spec))}
+    wanted_values = {**ours, **read.values(whole)}
     rest = diff.compare(spec, wanted_values, live, commands, change, found.cib)
     of_data = fresh_starts.Review()
     if fresh_starts.KEYS.intersection(params.changed):
@@ -103,7 +104,8 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
     return plan, of_data.add_input(swap.after)
 
 
-def _other_editions(settings: Settings, nodes: Collection[Member]) -> Iterator[Spec]:
-    for edition in range(editions.FIRST, editions.NEWEST + 1):
-        if edition != settings.spec.edition:
-            yield node_names.resolved(settings.resolved(edition).spec, nodes)
+def _unless_migration_first(live: Element, spec: Spec, params: CompareParams) -> None:
+    """Refuse to write another mark before the migration, which would then skip its steps."""
+    if is_outdated(live) and {agent_sets.KEY, "resource"}.intersection(params.changed):
+        if agent_sets.of_cib(migrated(live, spec)) != agent_sets.mark(spec):
+            refuse(MIGRATION_FIRST())

@@ -1,6 +1,6 @@
 """Compares the volumes of `[[shared_disk]]` with their `create`, and plans their modification."""
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 
 from muster_common.aws.volume_changes import VolumeChange
@@ -17,9 +17,6 @@ from muster_spec.tables.facts import Facts
 
 KEY = "shared_disk"
 PROGRAM = "aws"  # plans show its commands; the helper makes the calls itself
-# From it on, a volume grows to a size that has not changed. An older role may not do that, which
-# would fail every plan.
-_CATCH_UP_EDITION = 5
 
 
 @dataclass(frozen=True)
@@ -30,8 +27,13 @@ class VolumePlan:
     differences: tuple[Difference, ...] = ()
 
 
-def plan(host: Host, spec: Spec, facts: Facts, former: Spec | None) -> VolumePlan:
+def plan(
+    host: Host, spec: Spec, facts: Facts, former: Spec | None, changed: Collection[str]
+) -> VolumePlan:
     """Return the plan; `former` is the spec as last applied, None if that is unknown.
+
+    A volume that is smaller than its unchanged size grows too, but not along with a change of other
+    tables: growing cannot be undone, and a role that may not do it would fail that change.
 
     Raises:
         HelperError: the spec has changed in a way that EC2 cannot follow.
@@ -39,6 +41,7 @@ def plan(host: Host, spec: Spec, facts: Facts, former: Spec | None) -> VolumePla
     commands: list[PlannedCommand] = []
     differences: list[Difference] = []
     before = {disk.name: disk.create for disk in former.shared_disk} if former else {}
+    catches_up = not changed or KEY in changed
     for disk in spec.shared_disk:
         if disk.create is None:
             continue
@@ -55,7 +58,7 @@ def plan(host: Host, spec: Spec, facts: Facts, former: Spec | None) -> VolumePla
             )
         values: dict[str, int] = {}
         what = f"shared disk {disk.name}"
-        for name, difference in _compare(what, volume, disk.create, was, spec.edition):
+        for name, difference in _compare(what, volume, disk.create, was, catches_up=catches_up):
             differences.append(difference)
             if not difference.drift:
                 values[name] = int(difference.wanted)
@@ -86,9 +89,9 @@ def _find_volume(host: Host, spec: Spec, facts: Facts, disk: SharedDisk) -> Owne
 
 
 def _compare(
-    what: str, volume: Owned, wanted: NewVolume, was: NewVolume | None, edition: int
+    what: str, volume: Owned, wanted: NewVolume, was: NewVolume | None, *, catches_up: bool
 ) -> Iterator[tuple[str, Difference]]:
-    """A value that the spec has not changed is drift. No hand makes a volume smaller, though."""
+    """A value that the spec has not changed is drift, unless the volume is too small."""
     is_fixed = volume.kind == "io1"
     for name, live, wish, is_changed in (
         ("Size", volume.size, wanted.size, was is None or was.size != wanted.size),
@@ -104,7 +107,6 @@ def _compare(
             refuse(messages.VOLUME_SHRINKS(volume=volume.id, size=live, wanted=wish))
         is_drift = not is_changed and (is_fixed or name == "Iops" or wish < live)
         cure = f"to match the volume, set {name.lower()} = {live} in create" if is_drift else ""
-        if not (is_changed or is_drift) and edition < _CATCH_UP_EDITION:
-            command = " ".join((PROGRAM, *VolumeChange(volume.id, {name: wish}).argv))
-            is_drift, cure = True, f"to grow the volume, run `{command}`"
+        if not (is_changed or is_drift) and not catches_up:
+            is_drift, cure = True, "to grow the volume, apply again after the other changes"
         yield name, Difference(f"{what} {name.lower()}", str(live), str(wish), is_drift, cure)

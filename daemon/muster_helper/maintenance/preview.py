@@ -62,8 +62,7 @@ def preview(host: Host, folder: Path) -> dict[str, Any]:
         if "resource" in changed:
             trials.anticipate(found.cib, proposed.spec)
         plan = compare(replace(host, proposed_spec=file), params)
-        written = loader.parse(file.read_bytes(), file)
-        plan, consents = database_changes.with_trials(found, proposed.spec, written, plan, trials)
+        plan, consents = database_changes.with_trials(found, proposed.spec, plan, trials)
     return {
         "plan": plan.digest,
         "commands": [

@@ -237,16 +237,9 @@ def test_change_that_counts_only_at_the_founding_is_refused(member, key, text, m
         compare(member.host(), replace(params(member, key), applied=(("node", ""),)))
 
 
-@pytest.mark.parametrize(
-    ("key", "text"),
-    [
-        ("founding.maintenance", "[founding]\nmaintenance = true"),
-        ("node", f'[[node]]\nname = "{MEMBERS[0].name}"\nstandby = true'),
-    ],
-)
-def test_initial_state_may_change_before_edition_5(member, key, text):
-    spec = member.paths.spec
-    spec.write_text(spec.read_text().replace("[cluster]", "[cluster]\nedition = 4"))
-    change_spec(member, text)
-    plan = compare(member.host(), replace(params(member, key), applied=(("node", ""),)))
-    assert (plan.commands, plan.unfollowed) == ((), ())
+def test_initial_state_that_the_spec_already_had_blocks_no_other_change(member):
+    change_spec(member, "[founding]\nmaintenance = true")
+    change_spec(member, f'[[node]]\nname = "{MEMBERS[0].name}"\nstandby = true')
+    change_spec(member, "[property]\nbatch-limit = 7")
+    [command] = compare(member.host(), params(member, "property.batch-limit")).commands
+    assert "batch-limit=7" in command.argv

@@ -10,7 +10,6 @@ import pytest
 
 from muster_common.errors import HelperError
 from muster_common.host.runner import RunResult
-from muster_common.messages import postgresql_settings as messages
 from muster_common.model.config_diff import Comparison
 from muster_common.pacemaker.transition import Action
 from muster_common.postgresql_options import AGENT
@@ -25,11 +24,9 @@ RESTART = {"reload": [], "restart": ["shared_buffers"], "lowers": False, "finger
 def planned(monkeypatch):
     """Return a function that plans new settings for a primary `a` and its standbys."""
 
-    def plan(result, standbys="bc", *, reporting="abc", written="a=1", restarted=""):
+    def plan(result, standbys="bc", *, restarted=""):
         instances = database_changes._Instances(["a"], [*standbys])
         monkeypatch.setattr(database_changes, "_instances", lambda *_: instances)
-        reported = dict.fromkeys(reporting, "f0 current")
-        monkeypatch.setattr(database_changes.crm_mon, "attribute_values", lambda *_: reported)
         host = SimpleNamespace(
             paths=SimpleNamespace(below=Path),
             run=lambda *_, **__: RunResult(0, json.dumps(result), ""),
@@ -42,7 +39,6 @@ def planned(monkeypatch):
         comparison, consents = database_changes.with_trials(
             SimpleNamespace(host=host, cib=XML("<cib/>"), cluster=None),
             Spec(Cluster("shop", 3), resource=(Resource("db", AGENT),)),
-            {"resource": [{"id": "db", "options": {"settings": written}}]},
             Comparison("", (command,), (), effects=predicted),
             database_changes.Trials(host, ThreadPoolExecutor(1)),
         )
@@ -69,15 +65,6 @@ def test_refusal_of_the_server_ends_the_plan(planned):
     with pytest.raises(HelperError) as raised:
         planned({"refused": "shared_bufers: unrecognized"})
     assert "shared_bufers" in raised.value.problem.why
-
-
-@pytest.mark.parametrize("written", ["a = 1", {"a": 1}, "a=1\nb=2"])
-def test_member_of_0_3_0_gets_no_file_that_it_cannot_read(planned, written):
-    assert planned(RESTART, written=written)
-    assert planned(RESTART, reporting="ab")
-    with pytest.raises(HelperError) as raised:
-        planned(RESTART, reporting="ab", written=written)
-    assert raised.value.problem.code == messages.PLAN_NEEDS_UPGRADE.code
 
 
 @pytest.mark.parametrize(("planned", "count"), [("a=2", 1), ("a=3", 2)])

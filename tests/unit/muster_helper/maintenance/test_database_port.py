@@ -43,12 +43,11 @@ def plan(monkeypatch):
     """Return a function that plans the move from port 5432, and returns the plan or the refusal."""
     instances = database_changes._Instances(["a"], ["b"])
     monkeypatch.setattr(database_changes, "_instances", lambda *_: instances)
-    monkeypatch.setattr(database_changes, "_require_understood", lambda *_: None)
     monkeypatch.setattr(
         database_port.export_cluster, "read", lambda _: SimpleNamespace(members=MEMBERS)
     )
 
-    def run(rules=(), balancers=(), contacts=(), port=5544, answer=None, *, edition=5):
+    def run(rules=(), balancers=(), contacts=(), port=5544, answer=None):
         def read_rules(*_):
             if isinstance(rules, Exception):
                 raise rules
@@ -69,8 +68,7 @@ def plan(monkeypatch):
             group_rules=read_rules,
             is_forwarded_to=lambda name, _: name == "present",
         )
-        cluster = Cluster("shop", 2, edition=edition)
-        spec = Spec(cluster, address=balancers, resource=(Resource("db", AGENT),))
+        spec = Spec(Cluster("shop", 2), address=balancers, resource=(Resource("db", AGENT),))
         command = SimpleNamespace(argv=("resource", "update", "db", f"port={port}"))
         found = SimpleNamespace(host=host, cib=XML(CIB), cluster=None)
         try:
@@ -79,7 +77,7 @@ def plan(monkeypatch):
                     Comparison("", (command,), ()),
                     database_changes.Trials(host, pool),
                 )
-                return database_changes.with_trials(found, spec, {}, planned, trials)[0]
+                return database_changes.with_trials(found, spec, planned, trials)[0]
         except HelperError as refusal:
             return refusal.problem
 
@@ -135,9 +133,3 @@ def test_port_of_another_program_is_refused(plan):
 def test_silence_of_ec2_shows_in_the_plan(plan):
     silence = HelperError(EC2_NOT_ANSWERING(what="groups", why="timed out"), refused=False)
     assert "groups" in plan(silence).effects_unknown
-
-
-def test_before_edition_5_a_narrower_security_group_only_shows_in_the_plan(plan):
-    assert "10.0.0.0/23" in plan([CLIENTS], edition=4).effects_unknown
-    blocked = plan([CLIENTS], contacts={("127.0.0.2", 5544): Contact.SILENT}, edition=4)
-    assert blocked.code == messages.PLAN_PORT_BLOCKED.code

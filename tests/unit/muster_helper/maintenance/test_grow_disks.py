@@ -92,7 +92,7 @@ async def test_size_and_iops_change_in_one_modification_under_the_printed_policy
     cluster.region.estate.modifying_seconds, cluster.region.estate.optimizing_seconds = 0.2, 3600
     cluster.edit("size = 10, iops = 200", "size = 20, iops = 100")
     assert (await cluster.plan()).unfollowed == ("shared_disk",)
-    cluster.enforce(monkeypatch, without="GrowSharedDisk")  # as printed by 0.4.0
+    cluster.enforce(monkeypatch, without="GrowSharedDisk")
     assert await cluster.fail() == messages.VOLUME_CHANGE_DENIED.code
     cluster.enforce(monkeypatch)
     await cluster.apply()
@@ -125,23 +125,28 @@ async def test_changes_in_the_console_are_drift_and_stay(cluster):
     assert (cluster.volume.size, cluster.volume.iops) == (40, 900)
 
 
-async def test_size_that_an_earlier_release_only_recorded_is_applied(cluster):
+async def test_volume_grows_to_its_unchanged_size_as_the_plan_shows(cluster):
     cluster.volume.size = 4
+    [command] = (await cluster.plan()).commands
+    assert command.argv[-2:] == ("--size", "10")
     await cluster.apply()
     assert cluster.volume.size == 10
 
 
-async def test_before_edition_5_only_a_changed_size_needs_the_new_permission(cluster, monkeypatch):
-    cluster.edit("[cluster]", "[cluster]\nedition = 4")
-    cluster.asked, cluster.volume.size = params(cluster.node), 4
+async def test_change_of_another_table_neither_grows_a_volume_nor_needs_that_right(
+    cluster, monkeypatch
+):
+    change_spec(cluster.node, "[property]\nbatch-limit = 7")
+    cluster.asked, cluster.volume.size = params(cluster.node, "property.batch-limit"), 4
     cluster.enforce(monkeypatch, without="GrowSharedDisk")
+    assert [each.program for each in (await cluster.plan()).commands] == ["pcs"]
     await cluster.apply()
     [size] = [each for each in (await cluster.plan()).differences if each.live == "4"]
     assert (size.drift, cluster.volume.size) == (True, 4)
     cluster.enforce(monkeypatch)
-    cluster.edit("size = 10", "size = 11")
+    cluster.asked = params(cluster.node)
     await cluster.apply()
-    assert cluster.volume.size == 11
+    assert cluster.volume.size == 10
 
 
 async def test_limits_and_failures_of_ec2_are_never_reported_as_applied(cluster, aws):
