@@ -61,7 +61,7 @@ async def _find_elastics(
         if there is None and settled and next_step.conductor(state):
             progress(ELASTIC_IP_ALLOCATED(address=private).sentence)
             own = await tools.cloud(required.node(state)).described((state.own_id,))
-            inherited = provisioned.find_inherited(spec, own, {})
+            inherited = provisioned.find_inherited(own, {})
             there = await port.allocate({**dict(inherited.tags), **tags})
         if there is not None:
             found[private] = there
@@ -181,7 +181,7 @@ async def _made(
 
     The token also covers the parameters: EC2 rejects a known token with different parameters.
     """
-    like = provisioned.find_inherited(spec, members, volumes).volumes
+    like = provisioned.find_inherited(members, volumes).volumes
     return {
         shared_disks.key(disk): await port.create_volume(
             disk.create,

@@ -493,7 +493,7 @@ async def _rehearse_creation(
 ) -> None:
     """Test a creation with what it would inherit from these nodes. Raises CloudError."""
     spec, zone = queries.spec_of(state), required.node(state).zone
-    inherited = provisioned.find_inherited(spec, await cloud.described(nodes), state.disks.volumes)
+    inherited = provisioned.find_inherited(await cloud.described(nodes), state.disks.volumes)
     await cloud.rehearse(action, _tag(spec), zone, volume, inherited=inherited)
 
 

@@ -24,8 +24,7 @@ SHARE = 2  # checks of one member in each period
 SURPLUS = 600.0  # seconds between two of its further checks
 PROBE = 600.0  # seconds before a probe, and between two: CloudTrail lists each as a failed change
 # The CIS benchmark's alarm for route changes also matches a dry run of ReplaceRoute (ADR 95).
-_QUIET_EDITION = 6
-QUIET = 86_400.0  # seconds between two checks of a route table, from that edition on
+QUIET = 86_400.0  # seconds between two checks of a route table
 UNANSWERED = 3600.0  # after one without a verdict
 _HEARD_WITHIN = 2 * GREET_FORMED
 
@@ -132,10 +131,8 @@ def own_share(state: NodeState) -> dict[str, float]:
 
 
 def _pace_routes(state: NodeState, share: list[AwsCheck]) -> dict[str, float]:
-    """Return the checks of route tables with their intervals, if these have their own."""
+    """Return the checks of route tables with their intervals."""
     spec = queries.spec_of(state)
-    if not spec.monitoring.route_check_interval_s and spec.edition < _QUIET_EDITION:
-        return {}
     interval = spec.monitoring.route_check_interval_s or QUIET
     after = {None: patience.AWS_CHECK.seconds, False: min(interval, UNANSWERED), True: interval}
     keys = (check.key for check in share if check.question is Question.ROUTE)

@@ -20,8 +20,6 @@ from musterd.state.node_state import FloatingIp, NodeState, Topic
 _READERS = 3  # founders that read the EC2 data that is the same for all
 _WATCHED = 5  # founders that all read each other's limits; with more, each reads its own
 
-_DISKS_INHERIT, _ADDRESSES_INHERIT = 5, 6  # editions
-
 
 def unallocated(state: NodeState, spec: Spec) -> tuple[Address, ...]:
     """Return the addresses for which no elastic one is known to be allocated."""
@@ -157,14 +155,9 @@ def _trouble(state: NodeState, kind: str) -> Problems:
     return (trouble.problem,) if trouble is not None else ()
 
 
-def find_inherited(
-    spec: Spec, nodes: Sequence[Instance], shared: Mapping[str, Volume]
-) -> Inherited:
+def find_inherited(nodes: Sequence[Instance], shared: Mapping[str, Volume]) -> Inherited:
     """Return what new resources take from the nodes, which show what their launch template has."""
     own = {each for node in nodes for each in node.volumes}
     own -= {volume.volume_id for volume in shared.values()}
     tags = owner_tags.find_common(*(node.tags for node in nodes))
-    return Inherited(
-        tuple(tags.items()) if spec.edition >= _ADDRESSES_INHERIT else (),
-        tuple(sorted(own)) if spec.edition >= _DISKS_INHERIT else (),
-    )
+    return Inherited(tuple(tags.items()), tuple(sorted(own)))

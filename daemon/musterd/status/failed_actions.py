@@ -59,7 +59,7 @@ def with_retry(problem: Problem, cluster: ClusterState) -> Problem:
 def _advised(problem: Problem, retry: Retry | None, cluster: ClusterState) -> Problem:
     """Return a problem with the advice as its fix, and the advice's code as parameter `retry`."""
     if retry is None or retry.outlook not in _ADVICE:
-        return problem  # an earlier edition, or the DC's supervisor has not seen the failure yet
+        return problem  # the DC's supervisor has not seen the failure yet
     suspended = holds.reason(Action.RETRY, activity.of_cluster(cluster, 0.0))  # no mark holds it
     waits = suspended and retry.outlook in {Outlook.RETRY, Outlook.CLEAR}
     message = messages.RETRY_SUSPENDED if waits else _ADVICE[retry.outlook]

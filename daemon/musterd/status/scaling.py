@@ -11,7 +11,6 @@ from musterd.preflight import group_checks
 from musterd.state import cluster_peers, queries
 from musterd.state.node_state import NodeState
 
-_STRICT_EDITION = 6  # in earlier ones, a stopped roll and a long wait are warnings
 _LONG_WAIT = 2  # hours, of the 48 that AWS grants
 
 
@@ -23,13 +22,11 @@ def findings(state: NodeState) -> Iterator[Problem]:
     if (group := scaling_inputs.group_of(state)) is None:
         return
     yield from group_checks.faults(group, queries.spec_of(state).cluster.size)
-    is_strict = queries.spec_of(state).edition >= _STRICT_EDITION
-    severity = Severity.ERROR if is_strict else Severity.WARNING
     if group.refresh is not None and group.refresh.has_stopped:
-        yield messages.ROLL_STOPPED(group=group.name, status=group.refresh.status).having(severity)
+        yield messages.ROLL_STOPPED(group=group.name, status=group.refresh.status)
     for instance, seconds in state.scaling.terminating.items():
         if seconds >= _LONG_WAIT * 3600:
-            yield messages.TERMINATION_OVERDUE(instance=instance, hours=_LONG_WAIT).having(severity)
+            yield messages.TERMINATION_OVERDUE(instance=instance, hours=_LONG_WAIT)
     if count := state.scaling.failed_launches:
         pause = f"{launch_pause(count) / 60:.0f} min"
         yield messages.LAUNCHES_FAIL(group=group.name, count=count, pause=pause)

@@ -163,31 +163,25 @@ def errors(state):
     return codes(tuple(one for one in status.findings(state) if one.severity == "error"))
 
 
-def in_edition(state, edition):
-    return wanting(state, cluster=replace(state.settings.spec.cluster, edition=edition))
-
-
-@pytest.mark.parametrize("edition", [1, 6])
-def test_pending_termination_of_the_last_copy_is_an_error(edition):
-    state = with_database(in_edition(three(), edition), PRIMARY, BEHIND, BEHIND)
+def test_pending_termination_of_the_last_copy_is_an_error():
+    state = with_database(three(), PRIMARY, BEHIND, BEHIND)
     assert errors(read(state, GOING, SERVING, SERVING)) == (messages.TERMINATION_HELD.code,)
     assert errors(read(state, SERVING, GOING, SERVING)) == ()
 
 
-@pytest.mark.parametrize(("edition", "severity"), [(5, "warning"), (6, "error")])
-def test_any_termination_that_waits_for_hours_is_reported(edition, severity):
-    state, group = in_edition(three(), edition), (SERVING, GOING, SERVING)  # without a successor
+def test_any_termination_that_waits_for_hours_is_an_error():
+    state, group = three(), (SERVING, GOING, SERVING)  # without a successor
     assert [*status.findings(read(state, *group, seconds=LONG))] == []
     [problem] = status.findings(read(state, *group, seconds=2 * 3600 + 100))
-    assert (problem.code, problem.severity) == ("scaling-termination-overdue", severity)
+    assert (problem.code, problem.severity) == ("scaling-termination-overdue", "error")
 
 
 @pytest.mark.parametrize("end", ["Cancelled", "Failed", "RollbackFailed"])
 def test_stopped_roll_is_an_error_until_the_next_one(end):
     group = (SERVING,) * 3
-    stopped = read(in_edition(three(), 6), *group, seconds=LONG, refresh=Refresh(end))
+    stopped = read(three(), *group, seconds=LONG, refresh=Refresh(end))
     assert errors(stopped) == (messages.ROLL_STOPPED.code,)
-    assert errors(in_edition(stopped, 5)) == errors(read(stopped, *group, refresh=ROLL)) == ()
+    assert errors(read(stopped, *group, refresh=ROLL)) == ()
 
 
 def test_abandoned_member_is_released_although_it_is_fenced():

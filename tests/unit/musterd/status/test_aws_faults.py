@@ -1,4 +1,4 @@
-"""Which findings about AWS make a cluster of an earlier edition unhealthy."""
+"""Which findings about AWS make a cluster unhealthy."""
 
 from dataclasses import replace
 
@@ -15,25 +15,24 @@ from musterd.state.node_state import Topic, Trouble
 from musterd.status import aws_faults, problems
 
 
-@pytest.mark.parametrize("edition", [4, 5])
 @pytest.mark.parametrize(
-    ("need", "cause", "agent", "before_edition_5"),
+    ("need", "cause", "agent"),
     [
-        (Need.ADDRESS, TAG_MISSING(resources="eni-1"), "muster", "warning"),
-        (Need.ADDRESS, TAG_MISSING(resources="rtb-1"), "muster", "error"),
-        (Need.ADDRESS, PROFILE_MISSING(instance="i-1"), "muster", "error"),
-        (Need.ADDRESS, PROFILE_MISSING(instance="i-1"), "distribution", "warning"),
-        (Need.ADDRESS, SOURCE_DEST_CHECK_ON(), "distribution", "error"),
-        (Need.FENCE, TAG_MISSING(resources="i-1"), "distribution", "error"),
+        (Need.ADDRESS, TAG_MISSING(resources="eni-1"), "muster"),
+        (Need.ADDRESS, TAG_MISSING(resources="rtb-1"), "muster"),
+        (Need.ADDRESS, PROFILE_MISSING(instance="i-1"), "muster"),
+        (Need.ADDRESS, PROFILE_MISSING(instance="i-1"), "distribution"),
+        (Need.ADDRESS, SOURCE_DEST_CHECK_ON(), "distribution"),
+        (Need.FENCE, TAG_MISSING(resources="i-1"), "distribution"),
     ],
 )
-def test_guess_is_an_error_only_from_edition_5_on(edition, need, cause, agent, before_edition_5):
-    cluster = {"name": "web", "size": 3, "edition": edition}
+def test_fault_that_may_fail_a_failover_is_an_error(need, cause, agent):
+    cluster = {"name": "web", "size": 3, "edition": 1}
     spec = of_tables({"cluster": cluster, "address": [{"private_ip": "10.0.0.90", "agent": agent}]})
     state, faults = formed(), {"instances": (AwsFault.of(need, cause),)}
     state = replace(state, settings=replace(state.settings, spec=spec), aws_faults=faults)
     [finding] = aws_faults.findings(state)
-    assert finding.severity == ("error" if edition == 5 else before_edition_5)
+    assert finding.severity == "error"
 
 
 def test_role_that_may_not_read_snapshots_gets_only_a_warning():

@@ -23,7 +23,7 @@ from musterd.status import local_data
 HEAD = """[cluster]
 name = "shop"
 size = 3
-edition = 4
+edition = 6
 [[shared_disk]]
 name = "disk"
 create = { size = 10, iops = 100, format = "xfs" }
@@ -123,13 +123,13 @@ def test_stored_report_is_read():
     assert parse_attributes({"a": stored}) == (expected,)
 
 
-@pytest.mark.parametrize(("resources", "is_error"), [("", True), ('<primitive id="db"/>', False)])
-def test_error_stays_unless_the_cib_shows_that_the_unit_has_no_data(resources, is_error):
+@pytest.mark.parametrize("resources", ["", '<primitive id="db"/>'])
+def test_database_of_a_unit_without_data_is_an_error_in_a_cib_without_a_mark(resources):
     pair = f'<nvpair name="{MARK.name}" value="{MARK.value}"/>'
     node = f'<node uname="a"><instance_attributes>{pair}</instance_attributes></node>'
     sections = f"<nodes>{node}</nodes><resources>{resources}</resources>"
     [mark] = read(fromstring(f"<cib><configuration>{sections}</configuration></cib>"))
-    assert mark.is_error == is_error
+    assert mark.is_error
 
 
 def test_only_a_move_away_from_the_files_is_held():

@@ -163,13 +163,12 @@ def test_unconfirmed_address_is_read_often_only_just_after_its_start(age, pause)
     assert list(_holders_due(state)) == [("", pause)]
 
 
-async def found_with_route(cluster, edition, **monitoring):
+async def found_with_route(cluster, **monitoring):
     table = cluster.region.estate.route_table.route_table_id
     await cluster.found(
         Address(IPv4Address("192.168.0.1"), kind=AddressKind.OVERLAY, route_tables=(table,))
     )
-    wanted = replace(cluster.state.settings.spec.cluster, edition=edition)
-    chosen = samples.wanting(cluster.state, cluster=wanted, monitoring=Monitoring(**monitoring))
+    chosen = samples.wanting(cluster.state, monitoring=Monitoring(**monitoring))
     cluster.state = replace(cluster.state, settings=chosen.settings)
     await cluster.tag(table)
     await cluster.errors()
@@ -183,21 +182,20 @@ def route_check(state):
 
 
 @pytest.mark.parametrize(
-    ("edition", "monitoring", "seconds"),
+    ("monitoring", "seconds"),
     [
-        (6, {}, 86_400),
-        (6, {"route_check_interval_s": 110}, 110),
-        (5, {}, 3 * aws_checks.SURPLUS),  # this member makes all five checks
-        (5, {"route_check_interval_s": 7200}, 7200),
+        ({}, 86_400),
+        ({"route_check_interval_s": 110}, 110),
+        ({"route_check_interval_s": 7200}, 7200),
     ],
 )
-async def test_route_check_lets_a_security_alarm_clear(cluster, edition, monitoring, seconds):
-    await found_with_route(cluster, edition, **monitoring)
+async def test_route_check_lets_a_security_alarm_clear(cluster, monitoring, seconds):
+    await found_with_route(cluster, **monitoring)
     assert route_check(cluster.state)[1] == seconds
 
 
 async def test_route_is_checked_sooner_after_a_change_or_without_a_verdict(cluster):
-    table = await found_with_route(cluster, 6)
+    table = await found_with_route(cluster)
     for action in ("delete_tags", "create_tags", "delete_tags"):
         await cluster.tag(table, action=action)
         read = await HOLDERS.run(cluster.tools, cluster.state, "", print)

@@ -8,6 +8,9 @@ import pytest
 
 import samples
 from fake_ec2 import Fault, company, testing
+from fake_ec2.credentials import Caller
+from fake_ec2.policy import Policy
+from muster_check import policy
 from muster_common.errors import SecretError
 from muster_common.model.cluster import Candidates
 from muster_spec.spec.addresses import ALLOCATE, Address
@@ -30,10 +33,8 @@ async def state(region):
     await region.settled(own.instance_id)
     for volume in region.estate.volumes.values():
         volume.tags.update(company.TAGS)
-    founder = samples.founder()
     state = samples.wanting(
-        founder,
-        cluster=replace(founder.settings.spec.cluster, edition=6),
+        samples.founder(),
         address=(ADDRESS,),
         shared_disk=(SharedDisk(name="d", create=NewVolume(4, 100)),),
     )
@@ -53,6 +54,16 @@ async def test_dry_runs_are_denied_only_if_the_creation_would_be(state, aws, reg
     found = await examiner._permissions(state, state.settings.spec, ())
     denied = [each.params["action"] for each in found.values()]
     assert denied == ["ec2:AllocateAddress", "ec2:CreateVolume"]
+
+
+async def test_printed_policy_allows_the_inherited_tags(state, aws, region, monkeypatch):
+    spec, permissions = state.settings.spec, region.permissions
+    printed = policy.for_spec(spec, region.estate.region, "123456789012")
+    permissions.set("node", Policy({"Version": "2012-10-17", "Statement": printed}))
+    check, caller = permissions.check_ec2, Caller(state.own_id, "node", "2.0")
+    monkeypatch.setattr(permissions, "check_ec2", lambda _, *call: check(caller, *call))
+    examiner = Examiner(None, lambda _node: Ec2(aws, vpc_id=""), None)
+    assert [*(await examiner._permissions(state, spec, ())).values()] == [None, None]
 
 
 async def test_elastic_ip_gets_the_owners_tags(state, aws, region, monkeypatch):
