@@ -23,7 +23,7 @@ from muster_common.messages.tables.addresses import ADDRESS_IN_SEVERAL_SUBNETS
 from muster_common.messages.user_data import USER_DATA_TOML
 from muster_spec import host_loss, workloads
 from muster_spec.plan.validate import validate
-from muster_spec.spec import editions, loader, service_mistakes
+from muster_spec.spec import agent_sets, loader, service_mistakes
 from muster_spec.spec.addresses import AddressKind
 from muster_spec.spec.findings import Finding, Inspection
 from muster_spec.spec.schema import Spec, Tags
@@ -40,6 +40,7 @@ _ON_NODE = re.compile(r"[,;.]? (?:and )?then (?:type|run) `(?:sudo )?muster join
 # Placeholder for the file's name in the loader's messages, so that it can be removed from them
 # safely.
 _LABEL = "<file>"
+_VERBATIM_SECRET = 3  # up to this number, a CIB may have `secret_id=false` as a secret's name
 _LABELLED = re.compile(
     r"(?P<redundant>^<file>(?:\.toml)?: | in <file>(?:\.toml)?)|<file>(?:\.toml)?"
 )
@@ -70,7 +71,7 @@ class Located:
     what: str
     why: str
     fix: str
-    first_edition: int
+    first_edition: int = 1
 
 
 @dataclass(frozen=True)
@@ -84,10 +85,9 @@ class Report:
         size: the cluster's, if the file sets it.
         unchecked: what is left to the nodes.
         built: whether pcs has built the CIB.
-        oldest: the spec for a running cluster of the first edition, unless it names its edition.
+        oldest: the spec with the distribution's agents, unless it names others.
         zones: whether the cluster would survive the loss of each; none for an invalid spec.
         failed_host: the verdict on a host whose instance EC2 cannot stop.
-        enforced_edition: the findings of later editions are only advice.
     """
 
     file: str
@@ -101,7 +101,6 @@ class Report:
     oldest: Spec | None = None
     zones: tuple[Verdict, ...] = ()
     failed_host: dict[str, str] | None = None
-    enforced_edition: int = editions.NEWEST
 
     @property
     def valid(self) -> bool:
@@ -118,16 +117,9 @@ class Report:
         )
         return replace(self, problems=tuple(problems))
 
-    def is_advice(self, problem: Located) -> bool:
-        """Return True for a warning that may fail no command, because the spec may be older."""
-        return problem.severity != Severity.ERROR and problem.first_edition > self.enforced_edition
-
     def strict(self) -> "Report":
-        """Return the report with its warnings as errors, apart from advice."""
-        problems = (
-            each if self.is_advice(each) else replace(each, severity=Severity.ERROR.value)
-            for each in self.problems
-        )
+        """Return the report with its warnings as errors."""
+        problems = (replace(each, severity=Severity.ERROR.value) for each in self.problems)
         return replace(self, problems=tuple(problems))
 
 
@@ -332,9 +324,15 @@ def _report(name: str, found: Inspection) -> Report:
     spec = found.settings.spec
     sets_size = found.settings.origins["cluster.size"].startswith(_LABEL)
     size = spec.cluster.size if sets_size else None
-    oldest = found.settings.in_edition(editions.FIRST).spec
-    enforced = found.settings.enforced_edition
-    return Report(name, found.kind, problems, spec, size, oldest=oldest, enforced_edition=enforced)
+    return Report(name, found.kind, problems, spec, size, oldest=_oldest(found.settings))
+
+
+def _oldest(settings: loader.Settings) -> Spec:
+    """Return the spec that needs the most rights: a workstation cannot see the cluster's CIB."""
+    spec = settings.for_cluster(agent_sets.DISTRIBUTION).spec
+    if settings.written is None or spec.agent_set > _VERBATIM_SECRET:
+        return spec
+    return replace(spec, resource=settings.written.resource)
 
 
 def _ordered(problems: tuple[Located, ...]) -> tuple[Located, ...]:
@@ -357,5 +355,4 @@ def _located(finding: Finding) -> Located:
         what,
         why,
         fix,
-        problem.first_edition,
     )

@@ -24,7 +24,7 @@ from muster_helper.system.pcs_runner import PcsRunner
 from muster_spec.plan import build
 from muster_spec.plan.validate import validate
 from muster_spec.spec.addresses import AddressAgent
-from muster_spec.spec.editions import FENCE_AGENT
+from muster_spec.spec.agent_sets import FENCE_AGENT
 from muster_spec.spec.schema import Spec
 from muster_spec.tables.addresses import balancers
 from muster_spec.tables.data import stores

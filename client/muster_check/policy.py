@@ -9,7 +9,7 @@ from muster_check.statements import Scope, Statement
 from muster_common import postgresql_options
 from muster_common.aws.s3_locations import Location
 from muster_spec.cib.pcs import scalar
-from muster_spec.spec import database_options, editions
+from muster_spec.spec import database_options
 from muster_spec.spec.addresses import ALLOCATE, AddressAgent, AddressKind
 from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import DiscoverySource, SecretSource, Spec
@@ -153,11 +153,11 @@ def _databases(spec: Spec, scope: Scope) -> Iterator[Statement]:
         if archive := _database_options(each).archive:
             bucket, prefix = postgresql_options.parse_archive(archive)
             folders.append(Location(bucket, prefix and f"{prefix}/"))
-    # A new cluster gets the newest edition, in which `secret_id` can name another secret.
-    newest = database_options.normalized(spec, editions.NEWEST)
+    # A new cluster gets the normalized `secret_id`, which can name another secret.
+    normal = database_options.normalized(spec)
     secrets = dict.fromkeys(
         postgresql_options.secret_name(_database_options(each).secret_id, scope.cluster, each.id)
-        for each in (*spec.resource, *newest.resource)
+        for each in (*spec.resource, *normal.resource)
         if each.agent == postgresql_options.AGENT
     )
     if names := [*filter(None, secrets)]:
@@ -201,7 +201,7 @@ def for_spec(
     """Return the statements that the nodes of a spec need.
 
     Args:
-        spec: in the oldest edition that the cluster may have.
+        spec: as `Report.oldest` has it.
         region: of its instances.
         account: the id of their account.
         keys: the customer managed keys that they use.

@@ -15,7 +15,6 @@ class Summary:
 
     cluster: str | None  # None: the name comes from the instance tag
     size: int
-    edition: int
     discovery: str
     token: str
     fence_agents: tuple[str, ...]
@@ -31,7 +30,6 @@ def summary(spec: Spec, *, named: bool) -> Summary:
     return Summary(
         cluster=spec.cluster.name if named else None,
         size=spec.cluster.size,
-        edition=spec.edition,
         discovery=spec.discovery.source.value,
         token=spec.secret.source.value,
         fence_agents=(spec.fencing.agent, *(each.agent for each in spec.stonith)),

@@ -1,7 +1,7 @@
 """Reads PostgreSQL's settings as people write them, and writes them as the agent's option.
 
-The option's stored form is NAME=VALUE words with the shell's quoting. It is the only form that the
-agent of 0.3.0 reads, so the spec's loader rewrites every other form to it.
+The option's stored form is NAME=VALUE words with the shell's quoting. The spec's loader rewrites
+every other form to it.
 """
 
 import re
@@ -59,25 +59,20 @@ def parse(text: str) -> Settings:
 
 
 def is_stored(text: str) -> bool:
-    """Return True if the agent of 0.3.0 accepts this text."""
+    """Return True if the text has the stored form, and only settings that are allowed."""
     with suppress(ValueError):
         _allowed(_words(text))
         return True
     return False
 
 
-def rewritten(text: str, *, mends: bool) -> str:
-    """Return the option in its stored form; the text itself if it has that form, or is invalid.
-
-    Args:
-        text: as in the spec.
-        mends: also rewrite a stored form that misreads commas or PostgreSQL's own quoting.
-    """
+def rewritten(text: str) -> str:
+    """Return the option in its stored form; the text itself if it has that form, or is invalid."""
     try:
         meant = _meant(text)
     except ValueError:
         return text
-    return text if is_stored(text) and (not mends or meant == _words(text)) else dumps(meant)
+    return text if is_stored(text) and meant == _words(text) else dumps(meant)
 
 
 def dumps(settings: Mapping[str, str]) -> str:

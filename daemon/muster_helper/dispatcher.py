@@ -33,6 +33,7 @@ from muster_helper.maintenance.export_cluster import export
 from muster_helper.maintenance.fence_node import fence
 from muster_helper.maintenance.follow_group import depart, take_over
 from muster_helper.maintenance.inherit_spec import inherit, share
+from muster_helper.maintenance.migrate_cib import migrate
 from muster_helper.maintenance.probe_fencing import probe
 from muster_helper.maintenance.reboot_node import drain, reboot, resume
 from muster_helper.maintenance.restore_files import restore_files, share_files
@@ -140,6 +141,7 @@ VERBS: dict[Verb, Entry] = {
     Verb.REPAIR: Entry(RepairParams, repair, MEMBER),
     Verb.COMPARE: Entry(CompareParams, compare, MEMBER),
     Verb.APPLY: Entry(ApplyParams, apply, MEMBER),
+    Verb.MIGRATE: Entry(ConfigureParams, migrate, MEMBER),
     Verb.DRAIN: Entry(RebootParams, drain, MEMBER),
     Verb.REBOOT: Entry(RebootParams, reboot, MEMBER | REMOTE),
     Verb.RESUME: Entry(RebootParams, resume, MEMBER | REMOTE),
@@ -160,7 +162,7 @@ _SETUP = frozenset({Verb.PREPARE, Verb.LAY, Verb.OFFER, Verb.START})
 # The verbs in which other programs write cluster files. Fences and repairs wait for no disk.
 _DURABLE = _SETUP | {
     Verb.CONFIGURE, Verb.TRUST, Verb.ADMIT, Verb.EXPEL, Verb.WITHDRAW, Verb.ADD_REMOTE,
-    Verb.REMOVE_REMOTE, Verb.APPLY, Verb.ADOPT, Verb.RESTORE_FILES,
+    Verb.REMOVE_REMOTE, Verb.APPLY, Verb.ADOPT, Verb.RESTORE_FILES, Verb.MIGRATE,
 }  # fmt: skip
 
 

@@ -40,6 +40,7 @@ from muster_helper.cluster import agent_metadata, cib, health_checks, stonith_de
 from muster_helper.host_setup import aws_cli_profile, firewalld
 from muster_helper.maintenance import restore_files
 from muster_helper.membership.join_token import offered, serves
+from muster_helper.migration.configuration import is_outdated
 from muster_helper.system import spec_file, spec_history, terminated
 from muster_helper.system.node import Host
 from muster_spec.protocol.helper_protocol import Identity, SurveyParams, members_of
@@ -73,8 +74,8 @@ def survey(host: Host, params: SurveyParams) -> NodeFacts:
         host.paths, host.name, active=found.active, enabled=found.enabled
     )
     damaged = restore_files.survey(found)
-    edition = host.edition()
-    settings, complaint = _settings(host, params, edition)
+    agent_set = host.agent_set()
+    settings, complaint = _settings(host, params, agent_set)
     if settings is not None:
         spec_history.remember(host, settings)
     missing = tuple(requirements.missing(host, settings.spec if settings else None))
@@ -108,7 +109,7 @@ def survey(host: Host, params: SurveyParams) -> NodeFacts:
         start_owed=full_restart.is_start_pending(host),
         skips_shutdown=_skips_shutdown(host, spec),
         is_remote=identity is not None and serves(found, identity),
-        edition=edition,
+        agent_set=agent_set,
         health_checks=health_checks.stored(host),
         workloads=_workload_problems(host, spec) if spec else (),
         drbd_ports=workloads.drbd_ports(host, spec) if spec else (),
@@ -169,6 +170,7 @@ def _with_cluster(facts: NodeFacts, found: Snapshot, identity: Identity, spec: S
         facts,
         trusted=facts.trusted and not outdated_remotes(found.host, identity, remotes),
         device=found.device,
+        needs_migration=is_outdated(live),
         members=tuple(Member(ids.get(name, ""), name, at) for name, at in listed.items()),
         lingering=tuple(lingering) if stops_instances(spec) else (),
         held=held_states.begun(found.host.paths.cib_folder, live),
@@ -253,11 +255,11 @@ def _unsuitable(host: Host, spec: Spec) -> tuple[Problem, ...]:
 
 
 def _settings(
-    host: Host, params: SurveyParams, edition: int
+    host: Host, params: SurveyParams, agent_set: int
 ) -> tuple[Settings | None, tuple[Problem, ...]]:
     """Return the spec as root reads it, or why it cannot be read."""
     try:
-        return host.settings(params.tags).in_edition(edition or params.edition), ()
+        return host.settings(params.tags).for_cluster(agent_set or params.agent_set), ()
     except NoClusterError:
         return None, ()  # without a spec, nothing is missing
     except SettingsError as unusable:

@@ -12,14 +12,13 @@ from muster_common.messages.check import SERVING_LOCAL_DATA
 from muster_common.messages.message import Problem, Problems
 from muster_common.nvme import LINK_PREFIX
 from muster_spec.spec.constraints import Location
-from muster_spec.spec.resources import Resource
+from muster_spec.spec.resources import Resource, is_unit
 from muster_spec.spec.schema import Spec
 from muster_spec.spec.stores import holds_data, usual_directories
 from muster_spec.tables.checks import at
 from muster_spec.tables.constraints import relations
 from muster_spec.tables.constraints.layout import Layout
 from muster_spec.tables.data import stores
-from muster_spec.tables.resources.services import is_unit
 
 AGENTS = re.compile(r"Filesystem|LVM(-activate)?|drbd|ZFS|.+\.mount")
 _NETWORK_TYPES = frozenset({"ceph", "cifs", "efs", "glusterfs", "lustre", "nfs", "nfs4", "smb3"})

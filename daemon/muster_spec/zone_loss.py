@@ -129,11 +129,9 @@ def warnings(spec: Spec, found: tuple[Verdict, ...]) -> Problems:
     lost = [each for each in found if each.survives is Survival.NO]
     if not spec.fencing.has_fallback or not lost:
         return ()
-    causes = (gap.problem for each in lost for gap in each.gaps if gap.is_known)
-    cause = min(causes, key=lambda each: each.first_edition)
+    cause = next(gap.problem for each in lost for gap in each.gaps if gap.is_known)
     zones = ", ".join(each.zone or "a zone" for each in lost)
-    warning = messages.FALLBACK_DEFEATED(zones=zones, why=cause.sentence, fix=cause.fix)
-    return (warning.counting_from(cause.first_edition),)
+    return (messages.FALLBACK_DEFEATED(zones=zones, why=cause.sentence, fix=cause.fix),)
 
 
 def find_commit_obstacles(spec: Spec, layout: Layout) -> tuple[str, ...]:

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from dataclasses import replace
 
-from muster_common.corosync import corosync_conf
+from muster_common.corosync import corosync_conf, cpgtool
 from muster_common.host import cluster_mark
 from muster_common.host.systemd import CLUSTER
 from muster_common.model.disks import DiskHold
@@ -111,7 +111,7 @@ class Observer:
         is_listening = announcer.is_joined and announcer.group == Signal.OK
         if self._all_well and is_listening:
             return self._all_well
-        groups = self._host.output("corosync-cpgtool", "-e")
+        groups = self._host.output(*cpgtool.COMMAND)
         is_well = self._ring is not None and readers.is_all_well(groups, self._ring)
         self._all_well = groups if is_well and is_listening else ""
         return groups

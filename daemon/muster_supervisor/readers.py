@@ -1,11 +1,11 @@
 """Parses the output of systemd, Corosync and Pacemaker for the supervisor's rules."""
 
 import re
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Mapping
 from xml.etree import ElementTree
 from xml.etree.ElementTree import Element
 
-from muster_common.corosync import quorumtool
+from muster_common.corosync import cpgtool, quorumtool
 from muster_common.host.systemd import COROSYNC, PACEMAKER
 from muster_common.model.supervision import Fault
 from muster_common.pacemaker import cib_reader, commit_fence, crm_mon, fallback
@@ -18,7 +18,7 @@ UNIT_PROPERTIES = (
 )
 _FATAL = "100"  # pacemakerd's "do not respawn", which its unit counts as a success
 _FABRIC_AGENTS = {"fence_scsi", "fence_mpath", "fence_aws_vpc_net"}
-# A second process group of each supervisor; older releases ignore it.
+# A second process group of each supervisor.
 HELD = "muster-held"  # this node hangs, and has no successor
 _VERDICTS = "muster-successors:"  # then "+ID" or "-ID" for each hung peer
 _LONGEST_GROUP = 127  # bytes
@@ -89,27 +89,27 @@ def links(output: str) -> dict[tuple[int, int], bool]:
 def signals(output: str) -> dict[int, Signal]:
     """Return each node's announcement, from `corosync-cpgtool -e`."""
     known = {str(signal): signal for signal in Signal}
-    return {node: known[group] for group, node in _members(output) if group in known}
+    return {node: known[group] for group, node in cpgtool.members(output) if group in known}
 
 
 def is_all_well(output: str, ring: Ring) -> bool:
     """Return True if every member announces `Signal.OK`, and none anything else."""
     others = {HELD, *map(str, Signal)} - {str(Signal.OK)}
-    if any(group in others or group.startswith(_VERDICTS) for group, _ in _members(output)):
+    if any(group in others or group.startswith(_VERDICTS) for group, _ in cpgtool.members(output)):
         return False
     return signals(output).keys() == ring.votes.keys()
 
 
 def held_nodes(output: str) -> frozenset[int]:
     """Return the nodes that announce that they have no successor."""
-    return frozenset(node for group, node in _members(output) if group == HELD)
+    return frozenset(node for group, node in cpgtool.members(output) if group == HELD)
 
 
 def verdicts(output: str, hung: int, ignore: Collection[int] = ()) -> frozenset[bool]:
     """Return the verdicts on whether a node has a successor, except those of some peers."""
     return frozenset(
         sign == "+"
-        for group, peer in _members(output)
+        for group, peer in cpgtool.members(output)
         if group.startswith(_VERDICTS) and peer not in ignore
         for sign, node in re.findall(r"([+-])(\d+)", group.removeprefix(_VERDICTS))
         if int(node) == hung
@@ -123,16 +123,6 @@ def verdicts_group(found: Mapping[int, bool]) -> str:
         longer = f"{group}{'+' if is_possible else '-'}{node}"
         group = longer if len(longer) <= _LONGEST_GROUP else group
     return group if found else ""
-
-
-def _members(output: str) -> Iterator[tuple[str, int]]:
-    group = ""
-    for line in output.splitlines():
-        member = re.match(r"\s+\d+\s+(\d+)", line)
-        if member is None:
-            group = line.strip()
-        else:
-            yield group, int(member[1])
 
 
 def xml(document: str | bytes) -> Element | None:

@@ -46,8 +46,6 @@ def _entry(message: Message) -> str:
     lines = [f"### {message.code}\n\n**{message.severity}:** {plain(message.what)}"]
     lines += [f"- why: {plain(message.why)}"] if message.why else []
     lines += [f"- fix: {plain(message.fix)}"] if message.fix else []
-    if message.first_edition > 1:
-        lines.append(f"- fails a command only from edition {message.first_edition} on")
     return "\n".join(lines) + "\n"
 
 

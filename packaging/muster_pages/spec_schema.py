@@ -19,7 +19,7 @@ ABOUT = (
     " It describes the canonical spellings; `muster check` also validates the values."
 )
 _DROPPED = {"title", "description", "discriminator", "$ref"}
-_BY_EDITION = {"fencing.agent", "address.agent"}  # the classes have the defaults of edition 1
+_BY_CLUSTER = {"fencing.agent", "address.agent"}  # the classes' defaults are only for the digest
 
 Schema = dict[str, Any]  # JSON, as pydantic gives it
 
@@ -29,7 +29,7 @@ def spec_schema() -> str:
     schema, texts = shapes(), descriptions()
     for key, each in keys(schema):
         each["description"] = texts.get(key, "")
-        if key in _BY_EDITION:
+        if key in _BY_CLUSTER:
             each.pop("default", None)
     # The loader turns these options of PostgreSQL from tables and lists into text.
     options = schema["properties"]["resource"]["items"]["properties"]["options"]

@@ -27,22 +27,22 @@ SPECS = {name: FOLDER / f"examples/{name}.toml" for name in _EXAMPLES.split()}
 SPECS |= {"every-table": EVERY_TABLE}
 CIBS = {f"pcs-{each.name}": each / "spec.xml" for each in sorted(stacks.RECORDED.iterdir())}
 CIBS |= {"released": ROOT / "tests/released/cib.xml"}
-NAMES = (*(f"{name}.{edition}" for name in SPECS for edition in range(1, 7)), *CIBS)
+NAMES = (*SPECS, *CIBS)
 
 
 @cache
-def settings(path: Path, edition: int) -> Settings:
-    return load(Tags(cluster="web"), FOLDER / "none", path).in_edition(edition)
+def settings(path: Path) -> Settings:
+    return load(Tags(cluster="web"), FOLDER / "none", path)
 
 
 def recording(name: str) -> str:
     """Return the text of one of `NAMES`."""
-    lines = _of_cib(CIBS[name]) if name in CIBS else _of_spec(name[:-2], int(name[-1]))
+    lines = _of_cib(CIBS[name]) if name in CIBS else _of_spec(name)
     return "".join(f"{line}".rstrip() + "\n" for line in lines)
 
 
-def _of_spec(name: str, edition: int) -> Iterator[str]:
-    loaded = settings(SPECS[name], edition)
+def _of_spec(name: str) -> Iterator[str]:
+    loaded = settings(SPECS[name])
     spec, root = loaded.spec, made(loaded.spec)
     yield f"== digest {loaded.digest}"
     yield from (f"{key} {value}" for key, value in sorted(loaded.keys.items()))
@@ -55,7 +55,7 @@ def _of_spec(name: str, edition: int) -> Iterator[str]:
         yield from _plan("after everything was deleted", compared(spec, cib.parse(EMPTY), root))
         yield from _plan("after every value was edited", compared(spec, edited, root))
         yield from _plan("for new values", compared(spec, edited, root, *loaded.keys))
-        bare = settings(SPECS["nginx"], edition)
+        bare = settings(SPECS["nginx"])
         yield from _plan("for another spec", compared(bare.spec, root, made(bare.spec), *bare.keys))
 
 

@@ -53,9 +53,7 @@ def configure(parser: argparse.ArgumentParser) -> None:
         action=repeats.Switch,
         help="build the CIB on a file (default: if pcs is installed)",
     )
-    parser.add_argument(
-        "--strict", action="store_true", help="fail on the warnings of the spec's edition"
-    )
+    parser.add_argument("--strict", action="store_true", help="fail on warnings too")
     parser.add_argument("--json", action="store_true", help="print the results as JSON")
     parser.add_argument(
         "--schema", action="store_true", help="print the JSON Schema of muster.toml"
@@ -105,21 +103,11 @@ def run(options: argparse.Namespace, context: Context) -> int:
         reports.append(report.strict() if options.strict else report)
         if not options.json:
             context.say(*checking.lines(reports[-1]), *_verdict(reports[-1]))
-            context.say(*_note_advice(reports[-1]) if options.strict else ())
     valid = all(each.valid for each in reports)
     if options.json:
         document = {"schema": SCHEMA, "valid": valid, "files": [*map(_document, reports)]}
         context.say(*json.dumps(document, indent=2).splitlines())
     return Exit.OK if valid else Exit.ERROR
-
-
-def _note_advice(report: "Report") -> list[str]:
-    editions = [each.first_edition for each in report.problems if report.is_advice(each)]
-    if not (editions and report.valid):
-        return []
-    return [
-        f"  note: these warnings fail --strict only with edition = {max(editions)} in [cluster]"
-    ]
 
 
 def _document(report: "Report") -> dict[str, object]:
@@ -164,8 +152,7 @@ def _zone_lines(report: "Report") -> list[str]:
 
 def _summary(summary: "Summary") -> list[str]:
     rows = {
-        "cluster": f"{summary.cluster or '(named by tag)'}, {summary.size} founders,"
-        f" edition {summary.edition}",
+        "cluster": f"{summary.cluster or '(named by tag)'}, {summary.size} founders",
         "discovery": f"{summary.discovery}, token from {summary.token}",
         "fencing": f"{_listed(summary.fence_agents)}, proof: {summary.prove}",
         "addresses": _listed(summary.addresses),

@@ -147,7 +147,6 @@ SERVING_OTHER_PORT = Message(
     "`port` of a balancer address is the service's port on the node",
     "give the [[address]] and the resource the same `port`",
     Severity.WARNING,
-    first_edition=5,
 )
 SERVING_WITHOUT_ROLE = Message(
     "serving-without-role",
@@ -178,7 +177,6 @@ SERVING_CHECK_THROUGH_BALANCER = Message(
     " the service never starts",
     "write localhost in place of {host}. For a virtual host, use curl -f with --resolve",
     Severity.WARNING,
-    first_edition=5,
 )
 SERVING_CHECK_THROUGH_NAME = Message(
     "serving-check-through-name",
@@ -187,7 +185,6 @@ SERVING_CHECK_THROUGH_NAME = Message(
     " this check",
     "write localhost in place of {host}. For a virtual host, use curl -f with --resolve",
     Severity.WARNING,
-    first_edition=6,
 )
 
 # --- on a founder -----------------------------------------------------------------------------

@@ -20,7 +20,6 @@ WATCHDOG_UNARMED = Message(
     "the watchdog is not armed on {nodes}",
     "`muster status` says why",
     Severity.WARNING,
-    first_edition=6,
 )
 DATABASE_UNCOVERED = Message(
     "host-loss-database-waits",
@@ -28,14 +27,12 @@ DATABASE_UNCOVERED = Message(
     "{obstacles}",
     "change that (docs/reference/commit-fence.md)",
     Severity.WARNING,
-    first_edition=6,
 )
 NEEDS_FALLBACK = Message(
     "host-loss-needs-fallback",
     _WAITS,
     fix='set fallback = "watchdog" in [fencing] (risks: docs/zone-loss.md)',
     severity=Severity.WARNING,
-    first_edition=6,
 )
 FALLBACK_EXCLUDED = Message(
     "host-loss-fallback-excluded",
@@ -43,7 +40,6 @@ FALLBACK_EXCLUDED = Message(
     "the watchdog fallback is unsafe with {conflicts}",
     'change that, and set fallback = "watchdog" in [fencing] (docs/zone-loss.md)',
     Severity.WARNING,
-    first_edition=6,
 )
 DISK_NEEDS_STOP = Message(
     "host-loss-shared-disk",
@@ -51,7 +47,6 @@ DISK_NEEDS_STOP = Message(
     "it could write to the shared disk",
     "use replication, or EFS for plain files, with the watchdog fallback (docs/zone-loss.md)",
     Severity.WARNING,
-    first_edition=6,
 )
 AGENT_DECIDES = Message(
     "host-loss-fence-unknown",

@@ -14,8 +14,6 @@ from typing import ClassVar
 
 from muster_common.redaction import redact
 
-_FIRST_EDITION = "first_edition"  # among a problem's parameters
-
 
 class Severity(StrEnum):
     """The severity of a problem; progress and waiting messages are `ok`."""
@@ -51,18 +49,6 @@ class Problem:
         """Return one line: the problem, and its cause if known."""
         return f"{self.what}: {self.why}" if self.why else self.what
 
-    @property
-    def first_edition(self) -> int:
-        """The first edition in which this problem of a spec may fail a command."""
-        message = Message.catalogue.get(self.code)
-        return int(self.params.get(_FIRST_EDITION, message.first_edition if message else 1))
-
-    def counting_from(self, edition: int) -> "Problem":
-        """Return the problem for a case that was added to its message with this edition."""
-        if edition == self.first_edition:
-            return self
-        return replace(self, params={**self.params, _FIRST_EDITION: str(edition)})
-
     def having(self, severity: Severity) -> "Problem":
         """Return the same problem with another severity."""
         return replace(self, severity=severity)
@@ -91,9 +77,6 @@ def abbreviate(names: Sequence[str], limit: int = 5) -> str:
 class Message:
     """One entry of the catalogue; `{name}` in its texts stands for a parameter.
 
-    A new finding about specs that a release has accepted sets `first_edition` to an edition that
-    no release has. In earlier ones it is a warning that fails nothing, even with `--strict`.
-
     Raises:
         ValueError: the code is a duplicate.
     """
@@ -103,7 +86,6 @@ class Message:
     why: str = ""
     fix: str = ""
     severity: Severity = Severity.ERROR
-    first_edition: int = 1
 
     catalogue: ClassVar[dict[str, "Message"]] = {}
 

@@ -56,14 +56,12 @@ UNIT_NAMES_FILE = Message(
     "systemd would look for {file}.service",
     "{advice}. If the unit has this name, end it with .service",
     Severity.WARNING,
-    first_edition=5,
 )
 TOO_MANY_DIRECTORIES = Message(
     "spec-too-many-directories",
     "with what `data` needs, the spec has {count} {things}",
     "each directory adds two resources and two constraints, and muster supports at most {most}",
     "name a common parent directory, or distribute the services over several clusters",
-    first_edition=5,
 )
 FRESH_START_NEGATIVE = Message(
     "spec-fresh-start-negative",
@@ -77,18 +75,12 @@ HEALTH_UNSUPPORTED = Message(
     "in a bundle no check runs, and in a clone only that of a systemd unit without native_agent",
     "remove `health`, and use the agent's own monitor",
 )
-HEALTH_NEEDS_EDITION = Message(
-    "health-needs-edition",
-    "the health check of [[resource]] {resource} needs edition 3 or later",
-    "in edition {edition} a check that fails on every node would not be retried safely",
-    "upgrade muster on all nodes, and set `edition = 5` in [cluster]",
-)
 HEALTH_UNCHECKED = Message(
     "health-unchecked",
     "no health check for {resources}",
     "the monitor sees only that a process exists, so a frozen service is never recovered",
     'add `health = "http://localhost/"`, `"tcp://localhost:PORT"` or a command to its'
-    " [[resource]] (from edition 3), or `health = false` if it needs none",
+    " [[resource]], or `health = false` if it needs none",
     Severity.WARNING,
 )
 HEALTH_CHECKED = Message("health-checked", "health checks for {resources}", severity=Severity.OK)

@@ -32,7 +32,6 @@ USUAL_DIRECTORY_STAYS = Message(
     "name that directory in its data. If you have configured it to use another, add"
     ' local_directories = ["{directory}"] to its [[resource]]',
     Severity.WARNING,
-    first_edition=5,
 )
 STATE_STAYS = Message(
     "storage-state-stays",
@@ -41,7 +40,6 @@ STATE_STAYS = Message(
     "add that directory to its data. If your script gives every node the same files, add"
     ' local_directories = ["{directory}"] to its [[resource]]',
     Severity.WARNING,
-    first_edition=5,
 )
 NAMED_AFTER_HOST = Message(
     "storage-named-after-host",
@@ -51,7 +49,6 @@ NAMED_AFTER_HOST = Message(
     ' local_directories = ["/etc/hostname"] to its [[resource]]. A broker that has data loses'
     " sight of it with a new name: export its definitions and drain its queues first",
     Severity.WARNING,
-    first_edition=5,
 )
 SQLITE_ON_EFS = Message(
     "storage-sqlite-on-efs",
@@ -60,7 +57,6 @@ SQLITE_ON_EFS = Message(
     "use a [[shared_disk]]. Or name a database server in {settings}, and add"
     ' local_directories = ["{settings}"] to its [[resource]]',
     Severity.WARNING,
-    first_edition=5,
 )
 TIMER_APART = Message(
     "storage-timer-apart",
@@ -69,7 +65,6 @@ TIMER_APART = Message(
     "give it the same data as the service whose files it uses, or put it after their mount in one"
     " group; or add data = false if it uses none",
     Severity.WARNING,
-    first_edition=5,
 )
 ROOT_OF_NEW_STORE = Message(
     "storage-root-of-new-store",
@@ -77,5 +72,4 @@ ROOT_OF_NEW_STORE = Message(
     "muster copies no files to the root of a store, so the service would not start",
     "remove path. To use the files of an existing store, name it with volume or file_system",
     Severity.WARNING,
-    first_edition=5,
 )

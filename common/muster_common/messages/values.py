@@ -58,12 +58,6 @@ NAME_SUSPECT = Message(
     "rename it to {name}, unless it is an attribute of your own",
     Severity.WARNING,
 )
-SPELLING_MISREAD = Message(
-    "spec-spelling-misread",
-    "{key}: Pacemaker or the agent does not understand {written}",
-    "edition 1 passes it on as written",
-    "write {right}",
-)
 NODE_NAME_UNKNOWN = Message(
     "spec-node-name-unknown",
     "{key} has no effect: the cluster has no node named {name}",

@@ -38,6 +38,7 @@ class Verb(StrEnum):
     SHARE_FILES = "share-files"
     RESTORE_FILES = "restore-files"
     AVOID = "avoid"
+    MIGRATE = "migrate"
     TAKE_OVER = "take-over"
     DEPART = "depart"
     REPAIR = "repair"

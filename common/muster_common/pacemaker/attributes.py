@@ -6,7 +6,8 @@ reaches neither the CIB nor the scheduler. "Helper" is muster-helper, "database"
 
 name             kind          writer             readers                       removed
 ---------------- ------------- ------------------ ----------------------------- -------------------
-EDITION          default       helper             all                           never
+MARK             default       helper             helper, agents, supervisor    never
+MIGRATION        default       helper             helper                        never
 FALLBACK         default       helper             watchdog, supervisor, helper  by the spec
 MOVE_SWITCH      meta          administrator      supervisor                    by its writer
 LOG_FILES        meta          administrator      client                        by its writer
@@ -96,8 +97,11 @@ REBOOTS = "muster-reboots"
 TAKEOVER = "muster-takeover"
 """The node attribute of a new member in a roll; the value is a `model.scaling_group.Takeover`."""
 
-EDITION = "muster-edition"
-"""The resource default with the cluster's edition; absent in the first edition."""
+MARK = "muster-edition"
+"""The resource default that selects the cluster's agents; absent for the distribution's."""
+
+MIGRATION = "muster-migration"
+"""The resource default with the level to which the CIB is migrated, if `MARK` is lower."""
 
 FALLBACK = "muster-fallback"
 """The resource default with `[fencing] fallback`; absent without one."""
@@ -153,7 +157,7 @@ REPLICATION = "muster-replication-"
 DATA_LEDGER = REPLICATION + ".directories"
 """The property set with the places of all `data` (`data_ledger`).
 
-Release 0.4.0 leaves a set with this prefix alone too. No resource's id begins with a dot.
+No resource's id begins with a dot.
 """
 
 VOLUME_SWITCHES = REPLICATION + ".volumes"

@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterable, Mapping
 from xml.etree.ElementTree import Element
 
-from muster_common.pacemaker.attributes import EDITION
+from muster_common.pacemaker.attributes import MARK, MIGRATION
 from muster_common.pacemaker.values import is_true, is_valid_host_map, parse_host_map
 
 Argv = tuple[str, ...]
@@ -18,7 +18,6 @@ _DEFAULTS = {
     OPERATION_DEFAULT: "configuration/op_defaults/meta_attributes",
 }
 PROPERTIES = "configuration/crm_config/cluster_property_set"
-_MARK = f"configuration/rsc_defaults/meta_attributes/nvpair[@name='{EDITION}']"
 
 
 def by_precedence(sets: Iterable[Element]) -> list[Element]:
@@ -113,10 +112,19 @@ def version(cib: Element) -> str:
     return f"{cib.get('admin_epoch')}.{cib.get('epoch')}"
 
 
-def stored_edition(root: Element) -> int:
-    """Return the edition that a CIB stores, which may be a later release's; 1 if it has none."""
-    mark = root.find(_MARK)
-    value = mark.get("value", "") if mark is not None else ""
+def stored_mark(root: Element) -> int:
+    """Return the mark that a CIB stores, which may be a later release's; 1 if it has none."""
+    return _stored_number(root, MARK)
+
+
+def migration_level(root: Element) -> int:
+    """Return the level of the migration whose steps a CIB already has."""
+    return max(stored_mark(root), _stored_number(root, MIGRATION))
+
+
+def _stored_number(root: Element, name: str) -> int:
+    pair = root.find(f"configuration/rsc_defaults/meta_attributes/nvpair[@name='{name}']")
+    value = pair.get("value", "") if pair is not None else ""
     return int(value) if re.fullmatch(r"[0-9]{1,4}", value) else 1
 
 

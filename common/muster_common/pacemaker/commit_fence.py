@@ -7,7 +7,7 @@ from xml.etree.ElementTree import Element
 from muster_common.pacemaker import cib_reader
 from muster_common.pacemaker.values import is_false
 
-EDITION = 6
+_GUARDED_MARK = 6  # under a lower one, a member that is not upgraded votes without the guard
 SWITCH = "wait_for_stop"  # the option of fence_muster that turns it off
 AGENT = "fence_muster"
 _DEVICES = frozenset({AGENT, "fence_muster_watchdog"})
@@ -28,7 +28,6 @@ class Setup(NamedTuple):
         others: the resources beside one database and the addresses that are placed with it.
     """
 
-    edition: int
     size: int
     has_database: bool
     fence_agents: Collection[str]
@@ -44,8 +43,6 @@ class Setup(NamedTuple):
         if not self.has_database:
             yield "the cluster has no ocf:muster:postgresql"
             return
-        if self.edition < EDITION:
-            yield f"the edition is older than {EDITION}"
         if self.size < _MIN_MEMBERS:
             yield "the cluster has fewer than three members"
         if AGENT not in self.fence_agents or not _DEVICES.issuperset(self.fence_agents):
@@ -77,7 +74,6 @@ def obstacles(cib: Element) -> tuple[str, ...]:
 
     devices = cib.iterfind(f"{_PRIMITIVES}[@class='stonith']")
     setup = Setup(
-        edition=cib_reader.stored_edition(cib),
         size=len(cib_reader.node_names(cib)),
         has_database=find_database(cib) is not None,
         fence_agents=[each.get("type", "") for each in devices],
@@ -88,7 +84,11 @@ def obstacles(cib: Element) -> tuple[str, ...]:
         recoveries=values("multiple-active"),
         others=_list_others(cib),
     )
-    return tuple(setup.find_obstacles())
+    found = tuple(setup.find_obstacles())
+    # Under a lower mark, a member that is not upgraded yet votes without the fence's guards.
+    if setup.has_database and cib_reader.stored_mark(cib) < _GUARDED_MARK:
+        return ("the cluster's configuration is not migrated yet", *found)
+    return found
 
 
 def list_promoted(cib: Element, database: str) -> frozenset[str]:

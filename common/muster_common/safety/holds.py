@@ -39,6 +39,7 @@ class Action(StrEnum):
     DRILL_KILL = "kill a service for a drill"
     DRILL_DATA = "write, read or remove a drill's token"
     RESTART_DATABASE = "restart PostgreSQL, or switch it over, for new settings"
+    MIGRATE = "migrate the configuration after an upgrade"
 
     VACATE = "accept `muster standby` or `muster move`"
     REQUEST_REBOOT = "accept `muster reboot`"
@@ -96,6 +97,10 @@ PLANNED: Mapping[Action, tuple[Kind, ...]] = {
     Action.DRILL_DATA: (Kind.NO_QUORUM, Kind.MAINTENANCE, Kind.FENCE, Kind.HANG),
     Action.RESTART_DATABASE: (
         *(Kind.MAINTENANCE, Kind.NO_QUORUM, *_MEMBER_DOWN, Kind.STANDBY, Kind.REBOOT),
+        *(Kind.LEAVE, Kind.ROLL, Kind.DRILL, Kind.APPLY, Kind.RESTORE),
+    ),
+    Action.MIGRATE: (
+        *(Kind.MAINTENANCE, Kind.NO_QUORUM, *_MEMBER_DOWN, Kind.HANG, Kind.REBOOT),
         *(Kind.LEAVE, Kind.ROLL, Kind.DRILL, Kind.APPLY, Kind.RESTORE),
     ),
 }

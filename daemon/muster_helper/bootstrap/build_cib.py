@@ -27,7 +27,7 @@ from muster_helper.system.node import Host
 from muster_spec.plan import build as build_plan
 from muster_spec.plan.validate import validate
 from muster_spec.protocol.helper_protocol import ConfigureParams, Done, Identity, members_of
-from muster_spec.spec import editions, node_names, option_values
+from muster_spec.spec import node_names, option_values
 from muster_spec.spec.schema import Spec
 from muster_spec.tables.addresses.base import aws_agents
 from muster_spec.tables.facts import Facts
@@ -122,8 +122,7 @@ def wanted(host: Host, params: ConfigureParams) -> Spec:
     spec = own_spec(host, params.identity, params.tags, params.spec_digest)
     subnet = host.subnet()
     if_found(validate(spec, Facts(subnet=subnet)))
-    if spec.edition != editions.FIRST:  # a first-edition cluster may run with such values
-        if_found(tuple(p for p in option_values.problems(spec) if p.severity is Severity.ERROR))
+    if_found(tuple(p for p in option_values.problems(spec) if p.severity is Severity.ERROR))
     spec = node_names.resolved(spec, members_of(params.identity))
     taken = {member.address: member.name for member in params.identity.members}
     for address in spec.floating_ips:

@@ -16,8 +16,9 @@ from muster_common.pacemaker.live import Command, refresh, replace_from_input, s
 from muster_common.redaction import redact_value
 from muster_spec.cib.resources import agent_of
 from muster_spec.cib.states import STATES
-from muster_spec.spec import editions
+from muster_spec.spec import agent_sets
 from muster_spec.spec.addresses import Address, AddressAgent
+from muster_spec.spec.resources import is_unit
 from muster_spec.spec.schema import Spec
 from muster_spec.tables import resource_ids
 from muster_spec.tables.addresses import base
@@ -134,7 +135,7 @@ def _device(live: Element, wanted: Element, spec: Spec) -> Iterator[_Replacement
     name = fence_device(spec)
     old, new = element(live, name), element(wanted, name)
     if old is not None and new is not None and {old.get("type"), new.get("type")} == EC2_AGENTS:
-        keys = frozenset({editions.KEY, editions.FENCING_AGENT})
+        keys = frozenset({agent_sets.KEY, agent_sets.FENCING_AGENT})
         yield _Replacement(f"stonith {name}", name, (old,), (new,), keys)
 
 
@@ -143,7 +144,7 @@ def _addresses(live: Element, wanted: Element, spec: Spec) -> Iterator[_Replacem
         old, new = (_primitives(root, address) for root in (live, wanted))
         was, wish = ({each.get("type") for each in side} for side in (old, new))
         if old and was <= _ADDRESS_AGENTS and ("awsaddress" in was) != ("awsaddress" in wish):
-            keys = frozenset({editions.KEY, "address"})
+            keys = frozenset({agent_sets.KEY, "address"})
             yield _Replacement(f"address {address.private_ip}", address.group, old, new, keys)
 
 
@@ -159,7 +160,7 @@ def _units(live: Element, wanted: Element) -> Iterator[_Replacement]:
             name = old.get("id", "")
             wish = new.get(name, old)
             if old.get("class") != wish.get("class") and _unit(old) == _unit(wish) != "":
-                keys, swapped = services.INPUTS | {editions.KEY}, _with_agent(old, wish)
+                keys, swapped = services.INPUTS, _with_agent(old, wish)
                 where = outermost.get("id", "")
                 yield _Replacement(f"resource {name}", where, (old,), (swapped,), keys)
 
@@ -168,7 +169,7 @@ def _unit(primitive: Element) -> str:
     agent = agent_of(primitive)
     if agent == SERVICE_AGENT:
         return unit_name(cib_reader.pairs(primitive, "instance_attributes").get("unit", ""))
-    return unit_name(primitive.get("type", "")) if services.is_unit(agent) else ""
+    return unit_name(primitive.get("type", "")) if is_unit(agent) else ""
 
 
 def _with_agent(primitive: Element, wanted: Element) -> Element:

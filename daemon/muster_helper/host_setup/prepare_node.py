@@ -127,6 +127,6 @@ def _firewall(host: Host, found: Snapshot, params: PrepareParams) -> Iterator[st
 
 def _read_spec(host: Host, params: PrepareParams) -> Spec | None:
     try:
-        return host.settings(params.tags).in_edition(host.edition() or params.edition).spec
+        return host.settings(params.tags).for_cluster(host.agent_set() or params.agent_set).spec
     except SettingsError:
         return None  # the survey reports it, and requests another run once the spec is readable

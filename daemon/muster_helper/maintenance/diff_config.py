@@ -8,6 +8,7 @@ from xml.etree.ElementTree import Element
 from muster_common.errors import HelperError
 from muster_common.messages.migration import MIGRATION_FIRST
 from muster_common.model.config_diff import Comparison, Scope, Values
+from muster_common.pacemaker.attributes import MARK
 from muster_helper.bootstrap import node_attributes
 from muster_helper.bootstrap.build_cib import built, facts_for, made_of, wanted
 from muster_helper.checks import data, founding_keys, members, requirements, services
@@ -106,6 +107,6 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
 
 def _unless_migration_first(live: Element, spec: Spec, params: CompareParams) -> None:
     """Refuse to write another mark before the migration, which would then skip its steps."""
-    if is_outdated(live) and {agent_sets.KEY, "resource"}.intersection(params.changed):
-        if agent_sets.of_cib(migrated(live, spec)) != agent_sets.mark(spec):
-            refuse(MIGRATION_FIRST())
+    is_open = is_outdated(live) and params.changed and MARK not in spec.resource_defaults
+    if is_open and agent_sets.of_cib(migrated(live, spec)) != agent_sets.mark(spec):
+        refuse(MIGRATION_FIRST())

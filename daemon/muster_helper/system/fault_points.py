@@ -57,6 +57,7 @@ _MIDDLES: Mapping[Verb, tuple[str, ...]] = {
     Verb.INHERIT_SPEC: ("middle",),  # muster.toml is inherited, tags and user data not yet
     Verb.SHARE_FILES: ("middle",),  # the files are encrypted, and not signed
     Verb.RESTORE_FILES: ("middle",),  # one file of several is restored
+    Verb.MIGRATE: ("middle",),  # the change is predicted, and not pushed
     Verb.AVOID: ("middle",),  # the event is known, and the node is not marked
     Verb.TAKE_OVER: ("middle",),  # the constraints exist, the resources have not arrived
     Verb.DEPART: ("middle",),  # the node is marked; as the DC it still runs

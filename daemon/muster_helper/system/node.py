@@ -15,6 +15,7 @@ from ipaddress import IPv4Address, IPv4Network
 from pathlib import Path
 from shutil import rmtree
 from tempfile import mkdtemp
+from xml.etree import ElementTree
 from xml.etree.ElementTree import Element
 
 from muster_common.errors import HelperError
@@ -25,9 +26,9 @@ from muster_common.messages.host import CLUSTER_USER_MISSING, SUBNET_UNKNOWN
 from muster_common.model.cloud import GroupRule
 from muster_common.pacemaker import live
 from muster_helper.repair.facts import StatusCheck
-from muster_helper.system import ec2_instance, imds, pcsd, pcsd_key, stored_edition
+from muster_helper.system import ec2_instance, imds, pcsd, pcsd_key
 from muster_helper.system.ec2_instance import Described, Owned
-from muster_spec.spec import editions
+from muster_spec.spec import agent_sets
 from muster_spec.spec.loader import Settings, load
 from muster_spec.spec.schema import Tags
 
@@ -142,7 +143,7 @@ class Host:
     def settings(self, tags: Tags, spec: Path | None = None) -> Settings:
         """Return the effective spec, from the root-owned files. Raises SettingsError.
 
-        Its edition is the one in this node's CIB, and the newest where there is none yet.
+        Its agents are those of this node's CIB, and muster's where there is none yet.
 
         Args:
             tags: the tags from the request.
@@ -150,11 +151,15 @@ class Host:
         """
         file = spec or self.proposed_spec or self.paths.spec
         written = load(tags, self.paths.user_data, file, self.paths.inherited)
-        return written.in_edition(self.edition() or editions.NEWEST)
+        return written.for_cluster(self.agent_set() or agent_sets.MUSTER)
 
-    def edition(self) -> int:
-        """Return the edition that the CIB on disk stores, 0 while it has no resources."""
-        return stored_edition.of_text(self.read(self.paths.cib) or "")
+    def agent_set(self) -> int:
+        """Return the agents of the CIB on disk, 0 if it is unreadable or has no resources."""
+        try:
+            root = ElementTree.fromstring(self.read(self.paths.cib) or "")  # noqa: S314 - Pacemaker's
+        except ElementTree.ParseError:
+            return 0
+        return agent_sets.of_cib(root) if root.find("configuration/resources/*") is not None else 0
 
     def cluster_owner(self) -> tuple[int, int]:
         """Return the ids that Pacemaker's files belong to.

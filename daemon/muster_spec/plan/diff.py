@@ -33,7 +33,8 @@ from muster_spec.cib.canonical import normal
 from muster_spec.cib.operations import needs_removal, options_of
 from muster_spec.cib.pcs import pairs
 from muster_spec.cib.states import is_state
-from muster_spec.spec import editions
+from muster_spec.plan.kept import is_kept
+from muster_spec.spec import agent_sets
 from muster_spec.spec.schema import Spec
 from muster_spec.tables.registry import TABLES
 from muster_spec.tables.sides import Configuration, Sides, by_owner, definition
@@ -50,15 +51,12 @@ class Change:
 
     Attributes:
         keys: the dotted keys that changed.
-        editions: the spec's values in the other editions. A change of edition explains a
-            difference only where the cluster has one of these values.
         former: the values of the spec as it was last applied, if root still has that.
         known: the changed keys that `former` covers. They explain only the values that differ
             from `former`; any other changed key explains every value that depends on it.
     """
 
     keys: Collection[str] = ()
-    editions: Iterable[Values] = ()
     former: Values = field(default_factory=dict)
     known: Collection[str] = ()
 
@@ -95,7 +93,7 @@ def compare(
         if sides.wanted.get(owner) != sides.live.get(owner):
             table = next(each for each in TABLES if each.owns(owner, sides))
             one = _OwnerDiff(table, owner, sides, causes)
-            own = list(one.differences())
+            own = [each for each in one.differences() if not _is_tolerated(each, sides)]
             differences += own
             planned += one.commands([each for each in own if not each.drift])
             pending.update(key for each in own if each.place for key in one.causes(each.place))
@@ -106,6 +104,12 @@ def compare(
         for each in sorted(planned, key=lambda each: each.stage)
     )
     return Comparison(digest(ordered), ordered, tuple(differences), tuple(sorted(pending)))
+
+
+def _is_tolerated(difference: Difference, sides: Sides) -> bool:
+    keeps = sides.spec.agent_set == agent_sets.DISTRIBUTION
+    place = difference.place
+    return keeps and difference.drift and place is not None and is_kept(place, sides)
 
 
 def digest(commands: Collection[PlannedCommand]) -> str:
@@ -126,7 +130,7 @@ class _Causes:
 
     def __init__(self, change: Change, live: Configuration) -> None:
         keys = change.keys
-        self._editions = [_aligned(each, live) for each in change.editions if editions.KEY in keys]
+        self._swaps = agent_sets.KEY in keys
         self._known = {*change.known}
         self._former = _aligned(change.former, live) if change.known else ({}, {})
         self._below: dict[str, list[str]] = {}  # a key or a table -> the changed keys in it
@@ -138,7 +142,8 @@ class _Causes:
         found = {key for each in table.sources(place, sides) for key in self._below.get(each, ())}
         if found & self._known and not self._has_changed(place, sides):
             found -= self._known
-        return found | {editions.KEY} if self._has_other_edition(place, sides) else found
+        has_new_agents = self._swaps and sides.spec.agent_set != agent_sets.DISTRIBUTION
+        return found | {agent_sets.KEY} if has_new_agents and is_kept(place, sides) else found
 
     def _has_changed(self, place: Place, sides: Sides) -> bool:
         owner = Owner(place.kind, place.owner)
@@ -152,17 +157,6 @@ class _Causes:
         if place.part == Part.MEMBERS:  # a new member does not change the order of the others
             return was.split() != [name for name in wish.split() if name in was.split()]
         return normal(place, was) != normal(place, wish)
-
-    def _has_other_edition(self, place: Place, sides: Sides) -> bool:
-        if not self._editions:
-            return False
-        owner = Owner(place.kind, place.owner)
-        if len({side[p] for side in sides.of(owner) if (p := definition(side))}) > 1:
-            return False  # the values of one agent do not suit another
-        return any(
-            len({normal(place, side.get(owner, {}).get(place, "")) for side in both}) == 1
-            for both in self._editions
-        )
 
 
 class _OwnerDiff:

@@ -16,8 +16,8 @@ from pydantic import ConfigDict, Field
 
 from muster_common.messages.message import Problem
 from muster_spec.protocol.members import Member
-from muster_spec.spec.editions import NEWEST
-from muster_spec.spec.schema import CLUSTER_NAME, INSTANCE_ID, Edition, Tags
+from muster_spec.spec.agent_sets import MUSTER
+from muster_spec.spec.schema import CLUSTER_NAME, INSTANCE_ID, AgentSet, Tags
 from muster_spec.spec.values import HOST_NAME, STRICT
 
 LINE_LIMIT = 65_536  # bytes of a request
@@ -63,14 +63,14 @@ class Identity:
 class SurveyParams:
     """`survey`: inspect this node, and compare it with the identity if one is given.
 
-    `edition` selects the agents that a node without a CIB is checked for. Root looks up the
+    `agent_set` selects the agents that a node without a CIB is checked for. Root looks up the
     instances in `terminated` in EC2, and records those that are terminated.
     """
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     identity: Identity | None = None
     tags: Tags = field(default_factory=Tags)
-    edition: Edition = NEWEST
+    agent_set: AgentSet = MUSTER
     terminated: Annotated[
         tuple[Annotated[str, Field(pattern=INSTANCE_ID)], ...], Field(max_length=200)
     ] = ()
@@ -80,12 +80,12 @@ class SurveyParams:
 class PrepareParams:
     """`prepare`: stub cluster cleared, pcsd running, AWS profile, nm-cloud-setup, firewall.
 
-    `tags` and `edition` are those of `survey`: the profile depends on the spec's fence agent.
+    `tags` and `agent_set` are those of `survey`: the profile depends on the spec's fence agent.
     """
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     tags: Tags = field(default_factory=Tags)
-    edition: Edition = NEWEST
+    agent_set: AgentSet = MUSTER
 
 
 @dataclass(frozen=True)
@@ -126,7 +126,7 @@ class StartParams:
 
 @dataclass(frozen=True)
 class ConfigureParams:
-    """`build` and `configure`: the root-owned spec's CIB; `adopt`: a manually built one.
+    """`build` and `configure`: the root-owned spec's CIB; `adopt` and `migrate`: an existing one.
 
     `build` generates it offline with `pcs -f`, verifies it and stores it in a root-owned file.
     `configure` builds it if needed and pushes it in one change; a second run changes nothing.

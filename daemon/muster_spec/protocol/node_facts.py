@@ -94,7 +94,8 @@ class NodeFacts:
     # whether the installed fence_aws has `skip_os_shutdown`; None if another agent fences
     skips_shutdown: bool | None = None
     is_remote: bool = False  # runs resources for the cluster, but is not a member
-    edition: Annotated[int, Field(ge=0, le=9_999)] = 0  # stored in its CIB; 0 without resources
+    agent_set: Annotated[int, Field(ge=0, le=9_999)] = 0  # stored in its CIB; 0 without resources
+    needs_migration: bool = False  # the running CIB has an earlier form
     terminated: Many[Word] = ()  # instance ids of the cluster's nodes that root has seen terminated
     spec_rewritten: bool = False  # cloud-init overwrote the muster.toml received from the cluster
     workloads: Many[Reported] = ()  # unmet safety prerequisites in the workloads' configuration
@@ -108,6 +109,5 @@ class NodeFacts:
     damaged: Many[Word] = ()  # paths of the cluster files that `restore-files` would replace
     # each node's `LOCAL_DATA` attributes; crm_mon omits those of an offline node
     local_data: ByWord[ByWord[Sentence]] = field(default_factory=dict)
-    data_users: Many[Word] | None = None  # the resources with `data`; None without a running CIB
     commit_obstacles: Many[Sentence] = ()  # why the running CIB allows no fence of commits
     challenge: Word = ""  # for `share-files`, while there are some

@@ -57,7 +57,7 @@ class Address:
     route_table_role: Annotated[str, text(_IAM_ROLE, "the ARN of a role")] | None = None
     with_: Annotated[CibId | None, Field(alias="with")] = None
     with_role: Annotated[Role, Field(alias="with-role")] = "Started"
-    agent: AddressAgent = AddressAgent.DISTRIBUTION  # of edition 1; see `editions.resolved`
+    agent: AddressAgent = AddressAgent.DISTRIBUTION  # for the digest; see `agent_sets`
 
 
 DNS: Literal["dns"] = "dns"

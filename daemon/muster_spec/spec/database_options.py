@@ -9,7 +9,6 @@ from muster_common.postgresql_options import AGENT, NO_SECRET
 from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
 
-_MENDING = 4  # from this edition on, text that 0.3.0 accepted but misread is read as meant
 _OFF = frozenset({"false", "no", "none", "off"})
 
 
@@ -28,20 +27,20 @@ def flattened(resource: dict[str, Any], text: Callable[[object], str]) -> dict[s
     return {**resource, "options": options}
 
 
-def normalized(spec: Spec, edition: int) -> Spec:
+def normalized(spec: Spec) -> Spec:
     """Return the spec with every form of `settings` as the stored one."""
     if all(each.agent != AGENT for each in spec.resource):
         return spec
-    return replace(spec, resource=tuple(_normalized(each, edition) for each in spec.resource))
+    return replace(spec, resource=tuple(map(_normalized, spec.resource)))
 
 
-def _normalized(resource: Resource, edition: int) -> Resource:
+def _normalized(resource: Resource) -> Resource:
     if resource.agent != AGENT:
         return resource
-    options, mends = dict(resource.options), edition >= _MENDING
+    options = dict(resource.options)
     if isinstance(settings := options.get("settings"), str):
-        options["settings"] = postgresql_settings.rewritten(settings, mends=mends)
-    if mends and "secret_id" in options:
+        options["settings"] = postgresql_settings.rewritten(settings)
+    if "secret_id" in options:
         if str(options["secret_id"]).lower() in _OFF:
             options["secret_id"] = NO_SECRET
         elif options["secret_id"] is True:

@@ -60,7 +60,7 @@ class Fencing:
             r"^fence_[a-z0-9_]{1,40}$",
             "a fence agent as `pcs stonith list` prints it, such as fence_aws",
         ),
-    ] = "fence_aws"  # of edition 1; see `editions.resolved`
+    ] = "fence_aws"  # for the digest; see `agent_sets`
     prove: Proof = Proof.PERMISSIONS
     options: dict[str, Scalar] = field(default_factory=dict)
     level: tuple[FencingLevel, ...] = ()

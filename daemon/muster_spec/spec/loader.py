@@ -23,7 +23,7 @@ from muster_common import paths, redaction, saved_text, toml_text
 from muster_common.errors import NoClusterError, SettingsError
 from muster_common.messages import spec as messages
 from muster_common.messages import user_data as of_user_data
-from muster_common.messages.message import Message, Problem, Problems, Severity
+from muster_common.messages.message import Message, Problem, Problems
 from muster_common.messages.values import (
     BOOLEAN_AS_TEXT,
     KEY_TWICE,
@@ -31,7 +31,7 @@ from muster_common.messages.values import (
     SPEC_OVER_LIMIT,
 )
 from muster_spec.shapes import adapter
-from muster_spec.spec import database_options, editions, mistakes, option_values, service_mistakes
+from muster_spec.spec import agent_sets, database_options, mistakes, option_values, service_mistakes
 from muster_spec.spec.addresses import ALLOCATE, Address
 from muster_spec.spec.digest import beyond_defaults
 from muster_spec.spec.inherited import FILE_NAME, Inherited
@@ -60,45 +60,27 @@ class Settings:
     digest: str  # sha256 of the values that differ from the defaults, as written
     keys: dict[str, str]  # dotted key of those -> short hash, to name what differs between nodes
     sources: str = ""  # sha256 of the values in tags and user data, and of muster.toml's text
-    written: Spec | None = None  # before an edition normalized it; None if that changed nothing
+    written: Spec | None = None  # before it was normalized; None if that changed nothing
     misread: Problems = ()  # input in the sources that did not reach the spec as intended
 
     @cached_property
     def mistakes(self) -> Problems:
         """Problems of a spec that loads. Errors prevent a founding, but stop no running cluster."""
-        found = (
-            *self.misread,
-            *option_values.problems(self.spec),
-            *service_mistakes.errors(self.spec),
-        )
-        return tuple(
-            each if each.first_edition <= self.enforced_edition else each.having(Severity.WARNING)
-            for each in found
-        )
+        spec = self.spec
+        return (*self.misread, *option_values.problems(spec), *service_mistakes.errors(spec))
 
-    @property
-    def enforced_edition(self) -> int:
-        """The edition whose rules may refuse the spec; see `Message.first_edition`."""
-        if editions.KEY in self.origins:
-            return self.spec.edition
-        return min(self.spec.edition, editions.ENFORCED_IF_UNNAMED)
-
-    def in_edition(self, stored: int) -> "Settings":
-        """Return the settings for a cluster of this edition; the digest stays the same."""
-        if editions.KEY in self.origins or self.spec.edition == stored:
+    def for_cluster(self, stored: int) -> "Settings":
+        """Return the settings for a cluster with this set of agents; the digest stays the same."""
+        if agent_sets.KEY in self.origins or self.spec.agent_set == stored:
             return self
-        return self.resolved(stored)
+        return self._with_agents(stored)
 
-    def resolved(self, edition: int) -> "Settings":
-        """Return the settings in an edition, even if the spec names another."""
-        written = self.written or self.spec
-        normal = written if edition == editions.FIRST else option_values.normalized(written)
-        normal = database_options.normalized(normal, edition)
-        spec = editions.resolved(normal, self.origins.keys(), edition)
-        keys = {key: value for key, value in self.keys.items() if key != editions.KEY}
-        if mark := editions.fingerprint(spec):
-            keys[editions.KEY] = mark
-        return replace(self, spec=spec, keys=keys, written=None if normal == written else written)
+    def _with_agents(self, number: int) -> "Settings":
+        spec = agent_sets.resolved(self.spec, self.origins.keys(), number)
+        keys = {key: value for key, value in self.keys.items() if key != agent_sets.KEY}
+        if fingerprint := agent_sets.fingerprint(spec):
+            keys[agent_sets.KEY] = fingerprint
+        return replace(self, spec=spec, keys=keys)
 
 
 def load(
@@ -107,7 +89,7 @@ def load(
     spec_file: Path = SPEC_FILE,
     inherited: Path | None = None,
 ) -> Settings:
-    """Read, merge and validate the sources. `Settings.in_edition` adds the cluster's edition.
+    """Read, merge and validate the sources, for a new cluster; see `Settings.for_cluster`.
 
     Raises:
         SettingsError: a file is unreadable or not TOML, a key unknown, a value out of bounds.
@@ -123,7 +105,8 @@ def load(
             f"user data ({user_data})": _of_user_data(parse(given, user_data), spec_file),
         }
         # A muster.toml is the administrator's explicit definition of the cluster.
-        misread = () if own else tuple(_noted(given))
+        kept = of_user_data.USER_DATA_KEPT.code
+        misread = tuple(each for each in _noted(given) if not own or each.code == kept)
     settings, problems = _examined([*launch.items(), (str(spec_file), own)])
     if settings is None:
         if problems[0].code != messages.NO_CLUSTER_NAME.code:
@@ -138,7 +121,6 @@ def examine(tags: Tags, sources: Sources) -> tuple[Settings | None, Problems]:
     settings, problems = _examined([(_TAGS, table_of(tags)), *sources])
     if settings is None:
         return None, problems
-    settings = settings.in_edition(editions.NEWEST)
     return settings, settings.mistakes
 
 
@@ -189,10 +171,14 @@ def _examined(written: Sources) -> tuple[Settings | None, Problems]:
         for message, found in ((NUMBER_ROUNDED, each.rounded), (BOOLEAN_AS_TEXT, each.booleans))
         for path, text in found
     )
-    settings = Settings(spec, origins, _hash(said), keys, misread=misread)
-    is_rewritten = database_options.normalized(spec, spec.edition) != spec
-    is_resolved = editions.KEY in origins or is_rewritten
-    return settings.resolved(spec.edition) if is_resolved else settings, ()
+    normal = _normalized(spec)
+    as_written = None if normal == spec else spec
+    settings = Settings(normal, origins, _hash(said), keys, written=as_written, misread=misread)
+    return settings._with_agents(spec.agent_set), ()
+
+
+def _normalized(spec: Spec) -> Spec:
+    return database_options.normalized(option_values.normalized(spec))
 
 
 def _of_valid_part(invalid: ValidationError, values: dict[str, Any]) -> Problems:
@@ -258,10 +244,10 @@ def of_tables(tables: Mapping[str, Any]) -> Spec:
 def tables_of(spec: Spec) -> dict[str, Any]:
     """Return the tables of a file that produces this spec, without default values."""
     found = _SPEC.dump_python(spec, mode="json", by_alias=True, exclude_defaults=True)
-    if spec.edition != editions.FIRST:  # there the distribution's agents must be named
-        found.setdefault("fencing", {})["agent"] = spec.fencing.agent
-        for table, address in zip(found.get("address", ()), spec.address, strict=True):
-            table |= {"agent": address.agent.value} if isinstance(address, Address) else {}
+    # An unnamed agent would depend on the cluster.
+    found.setdefault("fencing", {})["agent"] = spec.fencing.agent
+    for table, address in zip(found.get("address", ()), spec.address, strict=True):
+        table |= {"agent": address.agent.value} if isinstance(address, Address) else {}
     return cast("dict[str, Any]", found)
 
 
@@ -269,7 +255,6 @@ def public(spec: Spec) -> dict[str, Any]:
     """Return the spec as nested plain values with secrets redacted."""
     table = cast("dict[str, Any]", _SPEC.dump_python(spec, mode="json", by_alias=True))
     table["secret"].pop("token")
-    table["cluster"]["edition"] = spec.edition
     for entry, resource in zip(table["resource"], spec.resource, strict=True):
         if resource.health is not None and resource.health_check is None:
             entry["health"] = False

@@ -6,7 +6,6 @@ from typing import Protocol
 
 from muster_common.messages.message import Problems
 from muster_common.messages.values import NODE_NAME_UNKNOWN
-from muster_spec.spec import editions
 from muster_spec.spec.constraints import Location
 from muster_spec.spec.nodes import is_host_name, names_a_host
 from muster_spec.spec.schema import Spec
@@ -29,9 +28,7 @@ class Node(Protocol):
 
 
 def resolved(spec: Spec, nodes: Collection[Node]) -> Spec:
-    """Return the spec with Pacemaker's names for its nodes; edition 1 keeps them as written."""
-    if spec.edition == editions.FIRST:
-        return spec
+    """Return the spec with Pacemaker's names for its nodes."""
     return _renamed(spec, lambda _, name: _name_of(name, nodes))
 
 

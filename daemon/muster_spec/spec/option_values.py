@@ -1,9 +1,8 @@
 """Normalizes and validates the spec's free-form tables: meta attributes, operations, fencing.
 
 Pacemaker ignores or misreads much that pcs lets through: `interval=1d` schedules no monitor, and
-`clone_max` is an unknown attribute. From edition 2 on these are rewritten to the canonical form.
-Edition 1 passes them on as written, so that an upgrade changes no running cluster, and reports
-them. The digest always covers what is written.
+`clone_max` is an unknown attribute. These are rewritten to the canonical form.
+The digest covers what is written.
 """
 
 import re
@@ -43,7 +42,7 @@ def normalized(spec: Spec) -> Spec:
 
 
 def problems(spec: Spec) -> Problems:
-    """Return the invalid values of a resolved spec, and spellings that Pacemaker would misread."""
+    """Return the invalid names and values of a normalized spec."""
     visited = _Pass()
     visited.spec(spec)
     return tuple(visited.problems)
@@ -103,8 +102,6 @@ class _Pass:
         if not _AGENT.fullmatch(agent):
             expected = "ocf:PROVIDER:NAME, systemd:UNIT, service:NAME or lsb:NAME"
             self._invalid(f"{key}.agent", resource.agent, expected)
-        elif agent != resource.agent:
-            self._misread(f"{key}.agent", resource.agent, agent)
         operations = self._operations(key, resource.operations)
         return replace(self._cloneable(key, resource), agent=agent, operations=operations)
 
@@ -238,8 +235,6 @@ class _Pass:
             if name != written and (name in options or name in found):
                 self.problems.append(messages.NAME_TWICE(key=f"{key}.{written}", name=name))
                 name = written
-            elif name != written:
-                self._misread(f"{key}.{written}", written, name)
             elif name not in names and closed:
                 self._unknown(key, name, names)
             elif others is str and (close := _lookalike(name, names)):
@@ -258,16 +253,11 @@ class _Pass:
             return value
         if _text(read) == text:
             return read if isinstance(read, bool) else value
-        if not re.fullmatch(kind.understood, text):
-            self._misread(key, text, _text(read))
         return read
 
     def _invalid(self, key: str, text: str, expected: str) -> None:
         why = f"it should be {expected} (got {redaction.redact_value('', text[:200])!r})"
         self.problems.append(messages.VALUE_INVALID(key=key, why=why))
-
-    def _misread(self, key: str, written: str, canonical: str) -> None:
-        self.problems.append(messages.SPELLING_MISREAD(key=key, written=written, right=canonical))
 
     def _unknown(self, key: str, name: str, names: Vocabulary) -> None:
         close = get_close_matches(name[:64], names, 1, 0.7)

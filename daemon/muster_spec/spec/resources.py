@@ -72,7 +72,7 @@ class Resource:
     default_operations: bool = True
     # The loader gives false as text, which is what stored digests cover. Use `health_check`.
     health: str | Health | bool | None = None
-    native_agent: bool = False  # Pacemaker runs the unit itself, as before edition 3
+    native_agent: bool = False  # Pacemaker runs the unit itself
     # A directory -> the label of a request, which allows one start without the data it has had.
     fresh_start: dict[str, Annotated[str, text(_LABEL, _LABEL_MEANT)]] = field(default_factory=dict)
     data: Data | tuple[Data, ...] | bool | None = None  # false: it keeps nothing of value
@@ -154,3 +154,8 @@ class DefaultsSet:
     rule: Annotated[str, Field(max_length=1000)]
     meta: Options
     score: Annotated[int, Field(ge=0, le=1_000_000)] = 0
+
+
+def is_unit(agent: str) -> bool:
+    """Return True for the agent of a systemd unit."""
+    return agent.startswith(("systemd:", "service:"))

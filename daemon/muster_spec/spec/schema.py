@@ -34,17 +34,17 @@ CLUSTER_NAME = r"^[A-Za-z0-9_][A-Za-z0-9_-]{0,31}$"
 INSTANCE_ID = r"^i-(?:[0-9a-f]{8}|[0-9a-f]{17})$"
 
 Name = Annotated[str, text(CLUSTER_NAME, "1 to 32 letters, digits, _ and -, and begin with no -")]
-Edition = Annotated[int, Field(ge=1, le=6)]
+AgentSet = Annotated[int, Field(ge=1, le=6)]
 
 
 @dataclass(frozen=True)
 class Cluster:
-    """`[cluster]`: its name, the number of founding members, and the edition of its defaults."""
+    """`[cluster]`: its name, the number of founding members, and its set of agents."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     name: Name
     size: Annotated[int, Field(ge=2, le=16)]
-    edition: Edition | None = None  # None: the cluster's own, the newest for a new cluster
+    edition: AgentSet | None = None  # None: the cluster's own, muster's for a new cluster
 
 
 class DiscoverySource(StrEnum):
@@ -136,19 +136,19 @@ class Monitoring:
     route_check_interval_s: Annotated[int, Field(ge=110, le=2_592_000)] | None = None
 
 
-class _HasEdition:
+class _HasAgentSet:
     """Apart from `Spec`, whose `property` table hides the decorator."""
 
     cluster: Cluster
 
     @property
-    def edition(self) -> int:
-        """Return the edition of the defaults; see `editions.resolved`."""
-        return self.cluster.edition or 1
+    def agent_set(self) -> int:
+        """Return the number that selects unnamed agents; see `agent_sets`."""
+        return self.cluster.edition or 6
 
 
 @dataclass(frozen=True)
-class Spec(HasAddresses, _HasEdition):
+class Spec(HasAddresses, _HasAgentSet):
     """The whole spec. Equal specs have equal digests (`settings.digest`)."""
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT

@@ -1,4 +1,4 @@
-"""Mistakes in units and health checks with which a cluster of an earlier release may be running.
+"""Mistakes in units and health checks with which a cluster may already be running.
 
 So the errors prevent a founding and a change that introduces them, but never a join (ADR 46).
 """
@@ -11,7 +11,7 @@ from dataclasses import replace
 from muster_common import health_commands, redaction
 from muster_common.health_checks import COMMAND, Target
 from muster_common.messages import services as messages
-from muster_common.messages.message import Problem, Severity
+from muster_common.messages.message import Problem
 from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
 
@@ -29,8 +29,7 @@ CODES = frozenset(
         messages.UNIT_KIND_UNSUPPORTED,
     )
 )
-_NEGATIVE_LABEL = re.compile(r"(?i)no|none|never|false|off|null|disabled?|unset")
-_DOUBTFUL_LABEL = re.compile(r"(?i)0|n|done|skip|keep")  # these may be deliberate
+_NEGATIVE_LABEL = re.compile(r"(?i)0|no?|none|never|false|off|null|disabled?|unset|done|skip|keep")
 _OTHER_UNIT = re.compile(r"(?:systemd|service):.+\.(target|slice|scope|swap|automount|device)")
 _FILE_NAME = re.compile(
     r"(?:systemd|service):((.+)\.(container|kube|pod|volume|network|image|build|ya?ml|conf|sh))"
@@ -50,10 +49,6 @@ def command_of(resource: Resource) -> str:
 
 def errors(spec: Spec) -> Iterator[Problem]:
     """Yield the errors, each with the parameters `key` and `resource`."""
-    return (each for each in _find_errors(spec) if each.first_edition <= spec.edition)
-
-
-def _find_errors(spec: Spec) -> Iterator[Problem]:
     yield from _count_data(spec)
     for index, each in enumerate(spec.resource):
         key, command = f"resource.{index}", command_of(each)
@@ -72,8 +67,6 @@ def _find_errors(spec: Spec) -> Iterator[Problem]:
             )
             if _NEGATIVE_LABEL.fullmatch(label):
                 yield _at(f"{key}.fresh_start", problem)
-            elif _DOUBTFUL_LABEL.fullmatch(label):
-                yield _at(f"{key}.fresh_start", problem.counting_from(6))
         for balancer in spec.balancers:
             if (port := balancer.redirected_port) != balancer.port and str(port) in _ports(each):
                 problem = messages.TARGET_PORT_OF_SERVICE(
@@ -84,8 +77,6 @@ def _find_errors(spec: Spec) -> Iterator[Problem]:
 
 def warnings(spec: Spec) -> Iterator[Problem]:
     """Yield the units and checks that probably are not what is meant, each with its `key`."""
-    later = (each for each in _find_errors(spec) if each.first_edition > spec.edition)
-    yield from (each.having(Severity.WARNING) for each in later)
     for index, each in enumerate(spec.resource):
         if named := _FILE_NAME.fullmatch(each.agent):
             file, stem, kind = named.groups()
@@ -97,8 +88,6 @@ def warnings(spec: Spec) -> Iterator[Problem]:
         if (command := command_of(each)) and not health_commands.error(command):
             for why in dict.fromkeys(health_commands.warnings(command)):
                 problem = messages.HEALTH_UNRELIABLE(resource=each.id, why=why)
-                if why == health_commands.find_early_end(command):
-                    problem = problem.counting_from(5)
                 yield _at(f"resource.{index}.health", problem)
 
 

@@ -22,12 +22,10 @@ class Kind:
     Attributes:
         expected: describes it, for error messages.
         read: returns the canonical spelling of a text, or None if it is invalid.
-        understood: matches the other spellings that pcs and Pacemaker read correctly.
     """
 
     expected: str
     read: Callable[[str], Scalar | None]
-    understood: str = "(?!)"
 
 
 Vocabulary = Mapping[str, Kind]
@@ -78,7 +76,6 @@ def choice(*words: str) -> Kind:
     return Kind(
         f"{', '.join(words[:-1])} or {words[-1]}",
         lambda text: known.get(folded(text)),
-        f"(?i:{'|'.join(words)}|master|slave)",
     )
 
 
@@ -87,15 +84,14 @@ def _named(kinds: Mapping[Kind, str]) -> dict[str, Kind]:
 
 
 _EXAMPLES = "such as 30s, 5min or 2h"
-_READ_BY_PACEMAKER = r"(?i:[0-9]+ ?(?:ms|msec|s|secs?|seconds?|m|mins?|minutes?|h|hrs?|hours?))"
 TEXT = Kind("text", lambda text: text)
-BOOLEAN = Kind("true or false", parse_boolean, r"\w+")
-INTEGER = Kind("a whole number", _integer, r"[+-]?[0-9]+")
-COUNT = Kind("a whole number from 0", lambda text: _integer(text, 0), r"\+?[0-9]+")
-SCORE = Kind("a whole number, INFINITY or -INFINITY", _score, r"[+-]?(?:[0-9]+|INFINITY)")
-DURATION = Kind(f"a duration, {_EXAMPLES}", _duration, _READ_BY_PACEMAKER)
+BOOLEAN = Kind("true or false", parse_boolean)
+INTEGER = Kind("a whole number", _integer)
+COUNT = Kind("a whole number from 0", lambda text: _integer(text, 0))
+SCORE = Kind("a whole number, INFINITY or -INFINITY", _score)
+DURATION = Kind(f"a duration, {_EXAMPLES}", _duration)
 TIMEOUT = Kind(f"a duration in whole seconds, {_EXAMPLES}", _whole_duration)
-SECONDS = Kind(TIMEOUT.expected, _seconds, "[0-9]+")
+SECONDS = Kind(TIMEOUT.expected, _seconds)
 PERCENTAGE = Kind(
     "a percentage, such as 80%",
     lambda text: text.replace(" ", "") if re.fullmatch(r"[0-9]+ ?%", text) else None,
@@ -146,11 +142,10 @@ FENCING: Vocabulary = _named(
         TEXT: "pcmk_host_argument pcmk_host_list pcmk_host_map "
         + " ".join(f"pcmk_{action}_action" for action in _FENCE_ACTIONS),
         INTEGER: "pcmk_action_limit",
-        Kind(TIMEOUT.expected, _delay, _READ_BY_PACEMAKER): "pcmk_delay_max",
+        Kind(TIMEOUT.expected, _delay): "pcmk_delay_max",
         Kind(
             f"{DURATION.expected}, or NODE:DURATION pairs",
             lambda text: text if ":" in text else _duration(text),
-            _READ_BY_PACEMAKER,
         ): "pcmk_delay_base",
         # Options of the fence agents' library, which takes plain seconds only.
         SECONDS: "api_timeout delay login_timeout power_timeout power_wait shell_timeout"

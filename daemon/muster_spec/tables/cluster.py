@@ -1,7 +1,6 @@
-"""`[cluster]`: name, size and edition. Other tables derive their defaults from them."""
+"""`[cluster]`: name and size. Other tables derive their defaults from them."""
 
 from muster_spec.cib.tracked import Fragment
-from muster_spec.spec import editions
 from muster_spec.tables.live import Live
 from muster_spec.tables.table import Table
 
@@ -17,4 +16,4 @@ class ClusterTable(Table):
 def identity(live: Live) -> Fragment:
     """Return `[cluster]` of a running cluster; an export begins with it."""
     size = min(max(len(live.nodes), SIZES[0]), SIZES[-1])
-    return {"name": live.name, "size": size, "edition": editions.of_cib(live.root)}
+    return {"name": live.name, "size": size}

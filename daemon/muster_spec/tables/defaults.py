@@ -1,6 +1,5 @@
 """`[resource-defaults]` and `[resource-op-defaults]`: defaults that apply without a rule."""
 
-import re
 from collections.abc import Collection, Iterable, Iterator
 from xml.etree.ElementTree import Element
 
@@ -9,13 +8,13 @@ from muster_common.messages.message import Problem
 from muster_common.messages.tables.defaults import DEFAULT_NOT_SETTABLE
 from muster_common.model.config_diff import Owner, PcsCommand, Place
 from muster_common.pacemaker import cib_reader
-from muster_common.pacemaker.attributes import FALLBACK
+from muster_common.pacemaker.attributes import FALLBACK, MARK, MIGRATION
 from muster_common.pacemaker.cib_reader import DEFAULT, DEFAULTS, OPERATION_DEFAULT
 from muster_common.redaction import is_secret
 from muster_spec.cib.pcs import assignments
 from muster_spec.cib.states import STATES
 from muster_spec.cib.tracked import Fragment, read_pairs
-from muster_spec.spec import editions
+from muster_spec.spec import agent_sets
 from muster_spec.spec.fencing import FALLBACK_KEY
 from muster_spec.spec.schema import Spec
 from muster_spec.tables.checks import at, validate_options
@@ -23,12 +22,8 @@ from muster_spec.tables.facts import Facts
 from muster_spec.tables.fencing import stonith
 from muster_spec.tables.fencing.stonith import Setting
 from muster_spec.tables.live import Source
-from muster_spec.tables.resources import failure_handling
-from muster_spec.tables.resources.failure_handling import FAILURE_TIMEOUT
 from muster_spec.tables.sides import Sides
 from muster_spec.tables.table import Table
-
-_EXPIRY = Place(DEFAULT, name=FAILURE_TIMEOUT)
 
 
 class _Defaults(Table):
@@ -63,7 +58,10 @@ class _Defaults(Table):
     def export(self, source: Source) -> Fragment:
         live = read_pairs(source.section(self.tag), "meta_attributes")
         usual = self._settings(source.spec, source.spec.cluster.size)
-        return {self.keys[0]: stonith.overrides(live, usual, source.implied)}
+        found = stonith.overrides(live, usual, source.implied)
+        # These describe the cluster, and a spec that named them would freeze them.
+        source.implied.imply(*(live[name] for name in (MARK, MIGRATION) if name in live))
+        return {self.keys[0]: {k: v for k, v in found.items() if k not in {MARK, MIGRATION}}}
 
 
 class ResourceDefaults(_Defaults):
@@ -72,7 +70,6 @@ class ResourceDefaults(_Defaults):
     keys = ("resource-defaults",)
     kinds = (DEFAULT,)
     tag = "rsc_defaults"
-    export_turn = 1  # the default failure timeout depends on all other timeouts
 
     def _settings(self, spec: Spec, size: int) -> tuple[Setting, ...]:
         return stonith.resource_defaults(spec, size)
@@ -88,10 +85,14 @@ class ResourceDefaults(_Defaults):
     def sources(self, place: Place, sides: Sides) -> Iterable[str]:
         if place.name == FALLBACK:
             return (FALLBACK_KEY,)
-        if place == _EXPIRY and sides.spec.edition == editions.EXPIRING:
-            values = (side.get(place, "") for side in sides.of(Owner(DEFAULT)))
-            if all(re.fullmatch(r"[0-9]+s", each) for each in values):  # as muster calculates it
-                return failure_handling.INPUTS
+        if place.name == MARK:  # the inputs of `agent_sets.mark`
+            return (
+                agent_sets.KEY,
+                "resource",
+                "address",
+                "fencing.agent",
+                f"{self.keys[0]}.{MARK}",
+            )
         return super().sources(place, sides)
 
 

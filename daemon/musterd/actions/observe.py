@@ -171,8 +171,8 @@ def _works_on(state: NodeState) -> bool:
 
 async def _survey(tools: Tools, state: NodeState, _target: str, _: Progress) -> SurveyDone:
     about = required.identity(state) if state.membership is not None else None
-    edition = queries.spec_of(state).edition
-    params = SurveyParams(about, state.tags or Tags(), edition, _terminated(state))
+    agent_set = queries.spec_of(state).agent_set
+    params = SurveyParams(about, state.tags or Tags(), agent_set, _terminated(state))
     return SurveyDone(await tools.ports.helper.survey(params))
 
 

@@ -20,7 +20,7 @@ from musterd.events import work
 from musterd.events.event import Event
 from musterd.events.node import SpecRead
 from musterd.events.requests import ApplyChanged, SpecCompared
-from musterd.state import edition, provisioned, queries, required
+from musterd.state import agent_set, provisioned, queries, required
 from musterd.state.node_state import ApplyRequest, NodeState
 
 _VOLUME_POLL, _VOLUME_PATIENCE = 1.0, 180.0  # seconds
@@ -108,7 +108,7 @@ def _settings(tools: Tools, state: NodeState) -> Settings:
     """Return the spec that is on disk now: it has probably just been edited."""
     if not state.formed or state.removed or state.cluster is None or not state.cluster.quorate:
         raise MusterError(messages.NO_CLUSTER_TO_COMPARE(reason=state.outlook.reason))
-    settings = tools.ports.load(state.tags or Tags()).in_edition(edition.of_cluster(state))
+    settings = tools.ports.load(state.tags or Tags()).for_cluster(agent_set.of_cluster(state))
     name = queries.spec_of(state).cluster.name
     if settings.spec.cluster.name != name:
         wanted = settings.spec.cluster.name

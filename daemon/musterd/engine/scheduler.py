@@ -11,6 +11,7 @@ from musterd.actions.fencing import FENCE, FENCED, START
 from musterd.actions.fencing_recheck import RECHECK_FENCING
 from musterd.actions.floating_ips import ALLOCATION, HOLDERS, NAMES, REACH
 from musterd.actions.inherit_spec import INHERIT_SPEC
+from musterd.actions.migration import MIGRATE
 from musterd.actions.observe import (
     GREET,
     IDENTITY,
@@ -39,7 +40,7 @@ ACTIONS = (
     REACH, HOLDERS, NAMES, APPLY, STEP, TAKE_SPEC, REBOOT, FENCE, FENCED, START, NOTICES,
     REPAIR, DISK_SPACE, BALANCERS,
     CHECK_AWS, RECHECK_FENCING, SNAPSHOTS, VOLUME_SNAPSHOTS, EFS_BACKUPS,
-    SOURCE_CHECK, READ_GROUP, CALL_GROUP, SCALING_STEP,
+    SOURCE_CHECK, READ_GROUP, CALL_GROUP, SCALING_STEP, MIGRATE,
 )  # fmt: skip
 BACK_OFF = (0.0, 1.0, 2.0, 4.0, 8.0, 15.0)  # seconds, by consecutive failures; the last repeats
 

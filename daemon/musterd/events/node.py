@@ -14,7 +14,7 @@ from musterd.events.event import Event
 from musterd.events.work import mended
 from musterd.lifecycle import damaged_files, identity, next_step, readiness
 from musterd.preflight.observations import Check
-from musterd.state import edition, fences, queries
+from musterd.state import agent_set, fences, queries
 from musterd.state.evolve import evolve
 from musterd.state.node_state import (
     BalancerView,
@@ -60,7 +60,7 @@ class SpecRead(Event):
 
 def with_spec(state: NodeState, tags: Tags, settings: Settings, here: Set[str]) -> NodeState:
     """Return the state with this spec; `here` as in `SpecRead`."""
-    settings = settings.in_edition(edition.of_cluster(state))
+    settings = settings.for_cluster(agent_set.of_cluster(state))
     spec, before = settings.spec, state.settings.spec if state.settings else None
     if before is not None and _discovers_otherwise(before, spec):
         # Discovery has changed; keep only the instances that EC2 reported as terminated.

@@ -17,12 +17,12 @@ def source(state: NodeState) -> Hello | None:
     """Return the hello of the conductor, if this node must fetch its spec before it joins.
 
     This also applies if only the files differ: the next `muster spec push` requires them to be
-    equal. A conductor of an older release names no sources, and cannot share them.
+    equal.
     """
     hello = cluster_peers.speaker(state)
     if not _is_outside(state) or state.settings is None or hello is None or not hello.conductor:
         return None
-    return hello if hello.spec_sources not in {"", state.settings.sources} else None
+    return hello if hello.spec_sources != state.settings.sources else None
 
 
 def differing_keys(state: NodeState) -> tuple[str, ...]:

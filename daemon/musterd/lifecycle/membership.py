@@ -222,7 +222,7 @@ def member_step(facts: NodeFacts | None, *, need_proof: bool) -> NextStep:
         return NextStep(Step(Verb.START, phases.CLUSTER_STOPPED()))
     if not facts.running:
         return NextStep()
-    # A change of edition or fence agent, or a new database, can require it after the founding.
+    # A change of the fence agent, or a new database, can require it after the founding.
     late = {FENCE_AWS_UNLIMITED.code, FIREWALL_BLOCKS_DATABASE.code}
     if not facts.prepared and any(one.code in late for one in facts.unprepared):
         return NextStep(Step(Verb.PREPARE, phases.NOT_PREPARED()))

@@ -9,7 +9,7 @@ from muster_common.model.cluster import Phase
 from muster_common.model.steps import NextStep, Step, Verb
 from muster_common.safety.last_copy import Request
 from muster_spec.protocol.members import Member, Membership
-from muster_spec.spec import editions
+from muster_spec.spec import agent_sets
 from muster_spec.spec.digest import differing
 from muster_spec.spec.fencing import Proof
 from muster_spec.spec.schema import DiscoverySource, ReplaceMode
@@ -291,7 +291,7 @@ def _newcomer(state: NodeState, hello: Hello) -> Newcomer:
         differs = differing(state.settings.keys, hello.spec_keys)
     elif (
         state.settings is not None
-        and editions.of_keys(hello.spec_keys) < state.settings.spec.edition
+        and agent_sets.of_keys(hello.spec_keys) < state.settings.spec.agent_set
     ):
-        differs = (editions.KEY,)  # an older release, which lacks the edition's agents
+        differs = (agent_sets.KEY,)  # it lacks the cluster's agents, or does not know them yet
     return Newcomer(hello.instance_id, hello.name, hello.phase, differs, hello.facts)

@@ -13,14 +13,14 @@ from muster_common.messages.cluster.membership import (
     PACEMAKERS_DIFFER,
 )
 from muster_common.messages.dns_names import RECORD_AWAITED
-from muster_common.messages.editions import FOUNDER_EDITION_DIFFERS
 from muster_common.messages.message import Problem, Problems, Severity
+from muster_common.messages.migration import FOUNDER_AGENTS_DIFFER
 from muster_common.model.cloud import Instance, Node
 from muster_common.model.cluster import Phase, Read
 from muster_common.model.steps import NextStep
 from muster_spec.plan.validate import validate
 from muster_spec.protocol.members import Member
-from muster_spec.spec import editions
+from muster_spec.spec import agent_sets
 from muster_spec.spec.addresses import ALLOCATE
 from muster_spec.spec.digest import differing
 from muster_spec.spec.nodes import may_join_as
@@ -335,9 +335,9 @@ def _odds(state: NodeState, hello: Hello) -> Problem | None:
     if settings is not None and hello.spec_digest not in {"", settings.digest}:
         keys = ", ".join(differing(settings.keys, hello.spec_keys))
         return phases.PEER_SPEC_DIFFERS(node=node, keys=keys)
-    own = settings.keys.get(editions.KEY) if settings is not None else None
-    if hello.spec_digest and hello.spec_keys.get(editions.KEY) != own:
-        return FOUNDER_EDITION_DIFFERS(node=node)
+    own = settings.keys.get(agent_sets.KEY) if settings is not None else None
+    if hello.spec_digest and hello.spec_keys.get(agent_sets.KEY) != own:
+        return FOUNDER_AGENTS_DIFFER(node=node)
     if hello.phase is Phase.FAILED:
         return phases.PEER_FAILED(node=node, reason=hello.reason)
     if not hello.roster:

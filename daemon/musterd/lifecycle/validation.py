@@ -2,7 +2,7 @@
 
 from muster_common.messages.check import VALIDATION_AWAITED
 from muster_common.messages.message import Problems
-from muster_spec.spec import editions
+from muster_spec.spec import agent_sets
 from muster_spec.spec.fencing import Fencing
 from muster_spec.spec.loader import Settings
 from musterd.state.node_state import NodeState, Validation
@@ -15,14 +15,14 @@ _WITHOUT_PCS = (
 )
 
 
-_AGENT = editions.FENCING_AGENT
+_AGENT = agent_sets.FENCING_AGENT
 
 
 def subject(settings: Settings) -> str:
     """Return what a validation applies to; "" for a spec that needs none, to save the time."""
     free = any(not f"{key}.".startswith(_WITHOUT_PCS) for key in settings.keys if key != _AGENT)
-    foreign = settings.spec.fencing.agent not in {Fencing.agent, editions.FENCE_AGENT}
-    return f"{settings.digest}:{settings.keys.get(editions.KEY, '')}" if free or foreign else ""
+    foreign = settings.spec.fencing.agent not in {Fencing.agent, agent_sets.FENCE_AGENT}
+    return f"{settings.digest}:{settings.keys.get(agent_sets.KEY, '')}" if free or foreign else ""
 
 
 def result(state: NodeState) -> Validation | None:

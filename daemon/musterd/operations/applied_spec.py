@@ -9,13 +9,13 @@ from collections.abc import Collection, Mapping
 from dataclasses import replace
 
 from muster_common.model.cluster import Phase
-from muster_spec.spec import editions
+from muster_spec.spec import agent_sets
 from muster_spec.spec.loader import Settings
-from musterd.state import cluster_peers, edition
+from musterd.state import agent_set, cluster_peers
 from musterd.state.evolve import evolve
 from musterd.state.node_state import NodeState
 
-_DEVICE = (editions.KEY, "fencing.agent", "fencing.options", "fencing.level", "stonith")
+_DEVICE = ("fencing.agent", "fencing.options", "fencing.level", "stonith")
 
 
 def follow(state: NodeState) -> NodeState:
@@ -23,7 +23,7 @@ def follow(state: NodeState) -> NodeState:
 
     The node's own spec is read again when it may be outdated.
     """
-    state = _in_edition(state)
+    state = _with_agents(state)
     settings = state.settings
     if not state.formed or settings is None:
         return state
@@ -35,14 +35,31 @@ def follow(state: NodeState) -> NodeState:
     keys = (hello.applied or hello.spec_keys) if hello is not None else state.applied
     if keys != state.applied:  # it may already be on disk
         state = replace(_with_applied(state, keys), spec_stale=keys != settings.keys)
-    return state if state.applied else _with_applied(state, settings.keys)
+    if not state.applied:
+        return _with_applied(state, settings.keys)
+    return _follow_number(state, settings) if conducts else state
 
 
-def _in_edition(state: NodeState) -> NodeState:
-    """Return the state whose spec has the defaults of the cluster's edition."""
+def _follow_number(state: NodeState, settings: Settings) -> NodeState:
+    """Count another number of the agents as applied if it leaves nothing to apply.
+
+    The migration and a restored backup change the CIB's number, which an unnamed one follows.
+    """
+    key, applied = agent_sets.KEY, state.applied
+    is_unnamed = key not in settings.origins
+    if applied.get(key) == settings.keys.get(key) or agent_sets.differ_in_agents(
+        applied, settings.keys, ignore_number=is_unnamed
+    ):
+        return state
+    others = {name: value for name, value in applied.items() if name != key}
+    return _with_applied(state, others | {k: v for k, v in settings.keys.items() if k == key})
+
+
+def _with_agents(state: NodeState) -> NodeState:
+    """Return the state whose spec has the cluster's agents."""
     if state.settings is None or (state.formed and not state.applied):
         return state  # a node that has just formed or joined is about to store its own
-    settings = state.settings.in_edition(edition.of_cluster(state))
+    settings = state.settings.for_cluster(agent_set.of_cluster(state))
     if settings is state.settings:
         return state
     return evolve(state, settings=settings, spec_stale=True, facts_stale=True)
@@ -85,7 +102,9 @@ def _with_applied(state: NodeState, keys: Mapping[str, str]) -> NodeState:
     changed = {key for key, _ in state.applied.items() ^ keys.items()}
     if not changed:
         return state
-    device = bool(state.applied) and any(key.startswith(_DEVICE) for key in changed)
+    agents = {agent_sets.has_own_fence_agent(each) for each in (state.applied, keys)}
+    is_swapped = len(agents) > 1 and agent_sets.FENCING_AGENT not in keys
+    device = bool(state.applied) and (is_swapped or any(k.startswith(_DEVICE) for k in changed))
     state = evolve(state, applied=dict(keys), proofs={} if device else state.proofs)
-    # The survey reports the health checks, the resources with `data`, and the edition.
-    return evolve(state, facts_stale=True) if changed & {"resource", editions.KEY} else state
+    # The survey reports the health checks, the resources with `data`, and the agents.
+    return evolve(state, facts_stale=True) if changed & {"resource", agent_sets.KEY} else state

@@ -12,12 +12,12 @@ from dataclasses import replace
 from muster_common.corosync import timeouts
 from muster_common.messages import aws, peers, phases
 from muster_common.messages.dns_names import NAME_CHANGES_UNPROVEN
-from muster_common.messages.editions import EDITION_NEWEST, EDITION_OUTDATED, EDITION_RISKS
 from muster_common.messages.message import Problem, Severity
+from muster_common.messages.migration import AGENT_RISKS, AGENTS_KEPT, MIGRATION_PENDING
 from muster_common.messages.tables.addresses import ADDRESS_IN_SEVERAL_SUBNETS, SOURCE_DEST_CHECK_ON
 from muster_spec.protocol.node_facts import CorosyncConfig
+from muster_spec.spec import agent_sets
 from muster_spec.spec.addresses import Address, AddressKind
-from muster_spec.spec.editions import NEWEST
 from muster_spec.spec.schema import SecretSource, Spec
 from musterd.preflight import (
     backup_checks,
@@ -96,13 +96,15 @@ def _detection(seen: Observations) -> Iterator[Problem]:
         yield loss_noticed(seen.spec)
 
 
-def _edition(seen: Observations) -> Iterator[Problem]:
-    if seen.spec is not None:
-        edition = seen.spec.edition
-        if edition < NEWEST:
-            yield EDITION_OUTDATED(edition=edition, newest=NEWEST, risks=EDITION_RISKS[edition])
-        else:
-            yield EDITION_NEWEST(edition=edition)
+def _agents(seen: Observations) -> Iterator[Problem]:
+    if seen.spec is not None and (risks := AGENT_RISKS.get(agent_sets.mark(seen.spec))):
+        yield AGENTS_KEPT(risks=risks)
+
+
+def _migration(seen: Observations) -> Iterator[Problem]:
+    is_explained = any(each.code.startswith("migration-") for each in seen.troubles)
+    if seen.facts is not None and seen.facts.needs_migration and not is_explained:
+        yield MIGRATION_PENDING(why="`muster status` on the DC says what it waits for")
 
 
 def _versions(seen: Observations) -> Iterator[Problem]:
@@ -231,7 +233,8 @@ _CHECKS: tuple[tuple[str, Callable[[Observations], Iterator[Problem]]], ...] = (
     ("corosync", _corosync),
     ("corosync", host_checks.corosync_conf),
     ("detection", _detection),
-    ("edition", _edition),
+    ("agents", _agents),
+    ("migration", _migration),
     ("versions", _versions),
     ("endpoints", _services),
     ("profile", _profile),

@@ -13,7 +13,6 @@ from muster_common.messages.message import Problem, Problems, Severity
 from muster_common.messages.spec import ADDRESSES_TOO_MANY
 from muster_common.model.cloud import Attributes, Instance, InstanceType
 from muster_spec.cib.pcs import scalar
-from muster_spec.spec import editions
 from muster_spec.spec.addresses import AddressKind
 from muster_spec.spec.fencing import Proof
 from muster_spec.spec.schema import Spec
@@ -76,8 +75,8 @@ def shutdowns(
     xen = [one.instance_id for one in instances if not types.get(one.kind, InstanceType()).nitro]
     given = scalar(spec.fencing.options.get(SKIP_SHUTDOWN, "")).lower()
     disabled = given in {"0", "no", "off", "false"}
-    # From the second edition on, root disables it if its own instance runs on Xen.
-    automatic = spec.edition != editions.FIRST and not given and len(xen) == len(instances)
+    # Root disables it if its own instance runs on Xen.
+    automatic = not given and len(xen) == len(instances)
     if xen and agent_skips and not disabled and not automatic:
         return (SHUTDOWN_SKIP_REFUSED(instances=", ".join(xen)),)
     if xen:

@@ -7,12 +7,6 @@ DATA_TRUE = Message(
     "[[resource]] {resource}: data is true, which names no directory",
     fix='write data = {{ directory = "/var/lib/NAME", on = "NAME" }}, or false if it keeps none',
 )
-DATA_NEEDS_EDITION = Message(
-    "spec-data-needs-edition",
-    "[[resource]] {resource} has data, which needs edition 3 or later",
-    "this cluster has edition {edition}",
-    "set a newer edition in [cluster] (docs/upgrading.md)",
-)
 DATA_ON_SEVERAL_NODES = Message(
     "spec-data-on-several-nodes",
     "[[resource]] {resource} has data, and is cloned or in a bundle",

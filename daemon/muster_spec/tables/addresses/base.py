@@ -18,6 +18,13 @@ NAME_AGENT = "aws-vpc-route53"
 AWS_AGENTS = ("awsvip", "awseip", "aws-vpc-move-ip", NAME_AGENT)
 Operations = dict[str, Options | tuple[Options, ...]]
 Planned = tuple[Resource, str]  # a resource of an address, and why it exists
+GUARD = "awscli"  # the option that names muster's wrapper of the AWS CLI
+# A CIB may have the distribution's agents without it, and then with these operations.
+UNGUARDED_OPERATIONS: dict[str, dict[str, str]] = {
+    "start": {"timeout": "180s"},
+    "stop": {"timeout": "180s"},
+    "monitor": {"interval": "60s", "timeout": "60s"},
+}
 
 
 class AddressTable(PrimitiveTable):
@@ -81,8 +88,6 @@ def start_bans(spec: Spec) -> Iterator[Location]:
 
     Pacemaker does that automatically, but not while it ignores another failure of the resource.
     """
-    if spec.edition < 2:
-        return
     for address in spec.address:
         if isinstance(address, Balancer):
             continue

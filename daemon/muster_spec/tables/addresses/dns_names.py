@@ -9,7 +9,7 @@ from muster_common.model.config_diff import PcsCommand
 from muster_spec.spec.addresses import DnsName
 from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.values import Options, Scalar
+from muster_spec.spec.values import Scalar
 from muster_spec.tables.addresses.base import (
     NAME_AGENT,
     AddressTable,
@@ -22,14 +22,8 @@ from muster_spec.tables.facts import Facts
 from muster_spec.tables.resource_ids import address_resources
 
 # Route 53 reports a change as propagated within a minute; the agent waits for that, in a monitor
-# too.
+# too. The monitor corrects the record itself. A name that cannot start does not move its group.
 _NAME_OPERATIONS: Operations = {
-    "start": {"timeout": "180s"},
-    "stop": {"timeout": "60s"},
-    "monitor": {"interval": "60s", "timeout": "180s"},
-}
-# The monitor corrects the record itself. A name that cannot start does not move its group.
-_NAME_OPERATIONS_2: Operations = {
     "start": {"timeout": "120s"},
     "stop": {"timeout": "60s"},
     "monitor": (
@@ -46,10 +40,10 @@ class DnsNames(AddressTable):
     entry = DnsName
 
     def create(self, spec: Spec, facts: Facts) -> Iterator[PcsCommand]:
-        return (creating(*name_resource(each, facts, spec.edition)) for each in spec.dns_names)
+        return (creating(*name_resource(each, facts)) for each in spec.dns_names)
 
 
-def name_resource(name: DnsName, facts: Facts, edition: int) -> Planned:
+def name_resource(name: DnsName, facts: Facts) -> Planned:
     """Return the resource of a DNS name.
 
     The record holds the node's own address. With another `ip` the agent would report that it runs
@@ -63,7 +57,5 @@ def name_resource(name: DnsName, facts: Facts, edition: int) -> Planned:
         **role_options(NAME_AGENT, facts),
     }
     [own], agent = address_resources(name), f"ocf:heartbeat:{NAME_AGENT}"
-    operations = _NAME_OPERATIONS_2 if edition >= 2 else _NAME_OPERATIONS
-    meta: Options = {"critical": False} if edition >= 2 else {}
     why = f"{name.name} leads to the node that runs {name.group}"
-    return Resource(own, agent, name.group, options, operations, meta), why
+    return Resource(own, agent, name.group, options, _NAME_OPERATIONS, {"critical": False}), why

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import replace
 from ipaddress import IPv4Network
 from itertools import groupby
 from xml.etree.ElementTree import Element
@@ -16,7 +17,13 @@ from muster_spec.spec import loader
 from muster_spec.spec.addresses import BALANCER, Address, Balancer, DnsName
 from muster_spec.spec.resources import Resource
 from muster_spec.tables.addresses import balancers
-from muster_spec.tables.addresses.base import AWS_AGENTS, NAME_AGENT, Planned
+from muster_spec.tables.addresses.base import (
+    AWS_AGENTS,
+    GUARD,
+    NAME_AGENT,
+    UNGUARDED_OPERATIONS,
+    Planned,
+)
 from muster_spec.tables.addresses.dns_names import name_resource
 from muster_spec.tables.cluster import identity
 from muster_spec.tables.facts import Facts
@@ -33,7 +40,7 @@ _FROM_FACTS = frozenset({"allocation_id", "auth_type", "cidr_netmask", "interfac
 
 
 def addresses_in(
-    source: Source, group: Element, planned: Callable[[Address, Facts, int], Iterable[Planned]]
+    source: Source, group: Element, planned: Callable[[Address, Facts], Iterable[Planned]]
 ) -> Iterator[Read]:
     """Yield the `[[address]]` entries of a group; `planned` gives a floating IP's resources."""
     members = group.findall("primitive")
@@ -48,13 +55,13 @@ def addresses_in(
         except SettingsError:
             return  # the remaining members become [[resource]], which keeps their order
         if isinstance(address, DnsName):
-            wanted = [name_resource(address, Facts(), source.spec.edition)[0]]
+            wanted = [name_resource(address, Facts())[0]]
         elif isinstance(address, Balancer):
             wanted = [balancers.balancer_resource(address)[0]]
         else:
             elastics = {address.private_ip: (str(address.elastic_ip), "")}
             facts = Facts(subnet=IPv4Network(address.private_ip), elastics=elastics)
-            wanted = [each for each, _ in planned(address, facts, source.spec.edition)]
+            wanted = [each for each, _ in planned(address, facts)]
         if [(r.id, r.agent) for r in wanted] != [(e.get("id"), agent_of(e)) for e in elements]:
             return
         reading = Reading()
@@ -71,6 +78,8 @@ def _imply(source: Source, wanted: Resource, primitive: Element, reading: Readin
         for name, read in read_pairs(primitive, tag).items():
             if name in _FROM_FACTS or scalar(values.get(name, "")) == scalar(read.value):
                 reading.imply(read)
+    if GUARD in wanted.options and GUARD not in _options(primitive):
+        wanted = replace(wanted, operations={k: {**v} for k, v in UNGUARDED_OPERATIONS.items()})
     for action, reads in by_action(primitive).items():
         own = [{k: scalar(v) for k, v in each.items()} for a, each in wanted.actions if a == action]
         usual = own or source.live.recommended(wanted.agent).get(action, ())

@@ -17,6 +17,7 @@ from muster_spec.spec.schema import Spec
 from muster_spec.spec.values import Scalar
 from muster_spec.tables.addresses.base import (
     AWS_AGENTS,
+    GUARD,
     AddressTable,
     Operations,
     Planned,
@@ -30,30 +31,18 @@ from muster_spec.tables.facts import Facts
 from muster_spec.tables.live import Source
 from muster_spec.tables.resource_ids import address_resources
 
-# Both agents call the AWS CLI several times, each taking a second or more, and pause after a
-# change; their default 30 s is too short when the API is slow. Their 20 s monitor uses API quota on
-# each node.
-_AWS_OPERATIONS: Operations = {
-    "start": {"timeout": "180s"},
-    "stop": {"timeout": "180s"},
-    "monitor": {"interval": "60s", "timeout": "60s"},
-}
 # Seconds the agents pause after a change, by default 3: part of every start and every failover.
 _SHORT_PAUSE: dict[str, Scalar] = {"api_delay": 1}
 # A monitor of our own agent costs 20 ms of CPU and no API quota, so it can run often.
 _MUSTER_OPERATIONS: Operations = {
-    "start": {"timeout": "180s"},
-    "stop": {"timeout": "60s"},
-    "monitor": {"interval": "10s", "timeout": "30s"},
-}
-# Edition 2. No timeout exceeds the failure timeout. The distribution's agents fail in every action
-# when the API or instance metadata does, so only their start counts (ADR 26).
-_MUSTER_OPERATIONS_2: Operations = {
     "start": {"timeout": "120s"},
     "stop": {"timeout": "60s"},
     "monitor": {"interval": "10s", "timeout": "30s"},
 }
-_AWS_OPERATIONS_2: Operations = {
+# The distribution's agents call the AWS CLI several times, so their default 30 s is too short, and
+# their 20 s monitor uses API quota on each node. They fail in every action when the API or instance
+# metadata does, so only their start counts (ADR 26).
+_AWS_OPERATIONS: Operations = {
     "start": {"timeout": "90s"},
     "stop": {"timeout": "60s", "on-fail": "ignore"},
     "monitor": (
@@ -62,7 +51,7 @@ _AWS_OPERATIONS_2: Operations = {
     ),
 }
 # This wrapper has a deadline, and reports an address that is really lost.
-_GUARDED: dict[str, Scalar] = {"awscli": "/usr/libexec/muster/muster-aws"}
+_GUARDED: dict[str, Scalar] = {GUARD: "/usr/libexec/muster/muster-aws"}
 _KERNEL_OPERATIONS: Operations = {
     "monitor": {"interval": "60s", "timeout": "30s"},
 }
@@ -83,7 +72,7 @@ class FloatingIps(AddressTable):
 
     def create(self, spec: Spec, facts: Facts) -> Iterator[PcsCommand]:
         for each in spec.floating_ips:
-            yield from (creating(*one) for one in _resources(each, facts, spec.edition))
+            yield from (creating(*one) for one in _resources(each, facts))
 
     def export(self, source: Source) -> Fragment:
         """Return the DNS names too, which keeps the addresses of a group together."""
@@ -91,16 +80,16 @@ class FloatingIps(AddressTable):
         return {"address": [one for g in groups for one in addresses_in(source, g, _resources)]}
 
 
-def _resources(address: Address, facts: Facts, edition: int) -> Iterator[Planned]:
+def _resources(address: Address, facts: Facts) -> Iterator[Planned]:
     if address.agent is AddressAgent.MUSTER:
-        yield _with_own_agent(address, facts, edition)
+        yield _with_own_agent(address, facts)
     elif address.kind is AddressKind.OVERLAY:
-        yield _overlay(address, facts, edition)
+        yield _overlay(address, facts)
     else:
-        yield from _secondary(address, facts, edition)
+        yield from _secondary(address, facts)
 
 
-def _with_own_agent(address: Address, facts: Facts, edition: int) -> Planned:
+def _with_own_agent(address: Address, facts: Facts) -> Planned:
     private = str(address.private_ip)
     options: dict[str, Scalar] = {"ip": private}
     if address.elastic_ip is not None:
@@ -109,12 +98,11 @@ def _with_own_agent(address: Address, facts: Facts, edition: int) -> Planned:
     if address.route_tables:
         options["route_tables"] = ",".join(address.route_tables)
     [name] = address_resources(address)
-    operations = _MUSTER_OPERATIONS_2 if edition >= 2 else _MUSTER_OPERATIONS
     why = f"{private} moves to the node that runs {address.group}"
-    return Resource(name, "ocf:muster:awsaddress", address.group, options, operations), why
+    return Resource(name, "ocf:muster:awsaddress", address.group, options, _MUSTER_OPERATIONS), why
 
 
-def _overlay(address: Address, facts: Facts, edition: int) -> Planned:
+def _overlay(address: Address, facts: Facts) -> Planned:
     agent, (name,) = "aws-vpc-move-ip", address_resources(address)
     options: dict[str, Scalar] = {
         "ip": str(address.private_ip),
@@ -128,14 +116,12 @@ def _overlay(address: Address, facts: Facts, edition: int) -> Planned:
             "lookup_type": "NetworkInterfaceId",
         }
     options |= role_options(agent, facts)
-    if edition >= 2:
-        options |= _GUARDED | {"monapi": True}  # or its monitor would not call the command
-    operations = _AWS_OPERATIONS_2 if edition >= 2 else _AWS_OPERATIONS
+    options |= _GUARDED | {"monapi": True}  # or its monitor would not call the command
     why = f"the routes to {address.private_ip} lead to the node that runs {address.group}"
-    return Resource(name, f"ocf:heartbeat:{agent}", address.group, options, operations), why
+    return Resource(name, f"ocf:heartbeat:{agent}", address.group, options, _AWS_OPERATIONS), why
 
 
-def _secondary(address: Address, facts: Facts, edition: int) -> Iterator[Planned]:
+def _secondary(address: Address, facts: Facts) -> Iterator[Planned]:
     private, ids = str(address.private_ip), address_resources(address)
     if facts.subnet is None:
         raise ValueError("IPaddr2 needs the subnet's prefix length")
@@ -143,8 +129,8 @@ def _secondary(address: Address, facts: Facts, edition: int) -> Iterator[Planned
     def create(name: str, agent: str, options: dict[str, Scalar], why: str) -> Planned:
         operations = _KERNEL_OPERATIONS
         if agent in AWS_AGENTS:
-            options |= role_options(agent, facts) | (_GUARDED if edition >= 2 else {})
-            operations = _AWS_OPERATIONS_2 if edition >= 2 else _AWS_OPERATIONS
+            options |= role_options(agent, facts) | _GUARDED
+            operations = _AWS_OPERATIONS
         return Resource(name, f"ocf:heartbeat:{agent}", address.group, options, operations), why
 
     # With an Elastic IP awsvip keeps its pause, in which IMDS learns the private address that

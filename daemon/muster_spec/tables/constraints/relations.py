@@ -52,7 +52,7 @@ def _outlasts_promotion(spec: Spec, group: str, database: str) -> bool:
     Pacemaker does that after an interrupted reload, so new settings would restart the addresses.
     """
     is_own = any((each.id, each.agent) == (database, POSTGRESQL) for each in spec.resource)
-    return spec.edition >= 4 and is_own and all(each.group != group for each in spec.resource)
+    return is_own and all(each.group != group for each in spec.resource)
 
 
 def of_data(spec: Spec) -> Iterator[Constraint]:

@@ -14,7 +14,6 @@ from muster_spec.spec.schema import Spec
 from muster_spec.tables import resource_ids
 from muster_spec.tables.checks import at
 from muster_spec.tables.data import stores
-from muster_spec.tables.resources.services import EDITION
 
 
 def validate(spec: Spec) -> Iterator[Problem]:
@@ -48,8 +47,6 @@ def _of_resource(resource: Resource, spec: Spec) -> Iterator[Problem]:
         yield messages.DATA_TRUE(resource=resource.id)
     if not resource.directories:
         return
-    if spec.edition < EDITION:
-        yield messages.DATA_NEEDS_EDITION(resource=resource.id, edition=spec.edition)
     if resource.bundle or {resource.id, resource.group} & resource_ids.clones(spec).keys():
         yield messages.DATA_ON_SEVERAL_NODES(resource=resource.id)
 

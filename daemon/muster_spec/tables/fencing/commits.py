@@ -21,7 +21,6 @@ def obstacles(spec: Spec) -> tuple[str, ...]:
     """Return why the fences of a resolved spec wait for EC2; nothing if they need not."""
     database = next((each for each in spec.resource if each.agent == AGENT), None)
     setup = commit_fence.Setup(
-        edition=spec.edition,
         size=spec.cluster.size,
         has_database=database is not None,
         fence_agents=[spec.fencing.agent, *(each.agent for each in spec.stonith)],

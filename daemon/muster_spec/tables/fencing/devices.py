@@ -57,13 +57,13 @@ class MainDevice(PrimitiveTable):
         return at("fencing", *stonith.validate(spec, facts.members, parameters))
 
     def create(self, spec: Spec, facts: Facts) -> Iterator[PcsCommand]:
-        name, agent, meta = fence_device(spec), spec.fencing.agent, stonith.device_meta(spec)
+        name, agent, meta = fence_device(spec), spec.fencing.agent, stonith.DEVICE_META
         settings = _options(spec, facts)
         slow = "the agent" if agent == OWN_AGENT else "the agent loads the AWS library and"
         yield PcsCommand(
             (
                 *("stonith", "create", name, agent, *stonith.words(settings), *stonith.OPERATIONS),
-                *(("meta", *stonith.words(meta)) if meta else ()),
+                *("meta", *stonith.words(meta)),
             ),
             f"{stonith.reasons((*settings, *meta))}; operations: {slow} calls the API, which can"
             " take over the usual 20 s, and every check uses API quota",

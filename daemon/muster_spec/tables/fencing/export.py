@@ -48,7 +48,7 @@ def main_device(source: Source) -> Read | None:
         if not own and _lists_members(options.get(_LIST), source.live):
             reading.imply(options.pop(_LIST))
     # `[fencing]` has no keys for these: anything but the defaults is reported.
-    stonith.overrides(read_pairs(device, "meta_attributes"), stonith.device_meta(spec), reading)
+    stonith.overrides(read_pairs(device, "meta_attributes"), stonith.DEVICE_META, reading)
     imply_usual(device, reading)
     return reading.of(device, {"agent": spec.fencing.agent, "options": options})
 

@@ -8,11 +8,11 @@ from muster_common.errors import AgentError
 from muster_common.messages.message import Problem
 from muster_common.messages.tables.fencing import FENCE_LIMIT_SHORT
 from muster_spec.cib.pcs import scalar
-from muster_spec.spec import editions
+from muster_spec.spec import agent_sets
 from muster_spec.spec.schema import Spec
 from muster_spec.spec.values import Options
 
-OWN_AGENT = editions.FENCE_AGENT
+OWN_AGENT = agent_sets.FENCE_AGENT
 AWS_AGENT = "fence_aws"  # the distribution's
 EC2_AGENTS = frozenset({OWN_AGENT, AWS_AGENT})
 SKIP_SHUTDOWN = "skip_os_shutdown"  # a parameter of ours, and of recent versions of fence_aws
@@ -27,7 +27,7 @@ def stops_instances(spec: Spec) -> bool:
 def needs_deadline(spec: Spec) -> bool:
     """Return True if root's AWS profile must limit the calls of fence_aws, which has no limit."""
     agents = {spec.fencing.agent, *(each.agent for each in spec.stonith)}
-    return spec.edition != editions.FIRST and AWS_AGENT in agents
+    return AWS_AGENT in agents
 
 
 def on_xen(spec: Spec, parameters: Collection[str]) -> Spec:
@@ -41,7 +41,7 @@ def on_xen(spec: Spec, parameters: Collection[str]) -> Spec:
     """
     fencing = spec.fencing
     sends_it = fencing.agent == AWS_AGENT and SKIP_SHUTDOWN in parameters
-    if spec.edition == editions.FIRST or not sends_it:
+    if not sends_it:
         return spec
     options = {SKIP_SHUTDOWN: False, **fencing.options}
     return replace(spec, fencing=replace(fencing, options=options))

@@ -18,12 +18,12 @@ from muster_common.messages.message import Problem
 from muster_common.messages.tables.common import OPTION_UNKNOWN
 from muster_common.messages.tables.fencing import SPEC_HOST_MAP_WRONG
 from muster_common.model.cloud import Instance, InstanceState
-from muster_common.pacemaker import attributes, commit_fence
+from muster_common.pacemaker import attributes
 from muster_common.pacemaker.cib_reader import host_map
 from muster_spec.cib.pcs import scalar
 from muster_spec.cib.tracked import Fragment, Read, Reading
 from muster_spec.protocol.members import Member
-from muster_spec.spec import editions
+from muster_spec.spec import agent_sets
 from muster_spec.spec.digest import beyond_defaults
 from muster_spec.spec.schema import DiscoverySource, Spec
 from muster_spec.spec.values import Scalar
@@ -37,7 +37,6 @@ from muster_spec.tables.fencing.fence_agents import (
     own_timeout,
     stops_instances,
 )
-from muster_spec.tables.resources.failure_handling import EXPIRY, FAILURE_TIMEOUT, expiry
 
 # `[fencing.options]` may name these too: they are cluster options, not the device's
 # (pacemaker-controld(7), pacemaker-schedulerd(7)).
@@ -76,13 +75,10 @@ class Setting:
     why: str
 
 
-def device_meta(spec: Spec) -> tuple[Setting, ...]:
-    """Return the device's meta attributes, which override `[resource-defaults]`."""
-    if spec.edition == editions.FIRST:
-        return ()
-    return (
-        Setting(FAILURE_TIMEOUT, f"{EXPIRY}s", "the device starts again after an outage of EC2"),
-    )
+DEVICE_META = (
+    Setting("failure-timeout", "150s", "the device starts again after an outage of EC2"),
+)
+"""The main device's meta attributes, which override `[resource-defaults]`."""
 
 
 def is_pair(spec: Spec, size: int) -> bool:
@@ -103,17 +99,9 @@ def cluster_options(spec: Spec, size: int) -> tuple[Setting, ...]:
             "longer than pcmk_reboot_timeout, or Pacemaker gives up first",
         ),
     ]
-    if _is_tuned(spec):
+    if stops_instances(spec):
         why = "a fence is retried for as long as EC2 is unreachable or the instance is stopping"
         settings.append(Setting("stonith-max-attempts", "1000000", why))
-    elif spec.fencing.agent == AWS_AGENT:
-        settings.append(
-            Setting(
-                "stonith-max-attempts",
-                "400",
-                "while the instance is still stopping, the agent fails within a second",
-            )
-        )
     if is_pair(spec, size):
         longest = _seconds(spec.fencing.options.get("pcmk_delay_max", _TWO_NODE_DELAY))
         settings.append(
@@ -141,7 +129,7 @@ def cluster_options(spec: Spec, size: int) -> tuple[Setting, ...]:
             )
         )
     agents = {resource.agent for resource in spec.resource}
-    if spec.edition >= commit_fence.EDITION and postgresql_options.AGENT in agents:
+    if postgresql_options.AGENT in agents:
         why = "PostgreSQL: the DC sleeps for a second if it schedules during its own updates"
         settings.append(Setting("transition-delay", "50ms", why))
     given = {k: v for k, v in spec.fencing.options.items() if k in CLUSTER_OPTIONS}
@@ -163,14 +151,9 @@ def resource_defaults(spec: Spec, size: int) -> tuple[Setting, ...]:
         settings.append(
             Setting("priority", "1", "two nodes: priority-fencing-delay weighs resources by it")
         )
-    if spec.edition == editions.EXPIRING:
-        why = (
-            "failures expire and are retried; longer than any action, or a failure could be missed"
-        )
-        settings.append(Setting(FAILURE_TIMEOUT, f"{expiry(spec)}s", why))
-    if spec.edition != editions.FIRST:
-        why = "the cluster keeps the defaults that it was founded with"
-        settings.append(Setting(attributes.EDITION, str(spec.edition), why))
+    if (mark := agent_sets.mark(spec)) != agent_sets.DISTRIBUTION:
+        why = "the cluster keeps the agents that it was founded with"
+        settings.append(Setting(attributes.MARK, str(mark), why))
     if spec.fencing.has_fallback:
         why = "the members arm their watchdogs"
         settings.append(Setting(attributes.FALLBACK, spec.fencing.fallback.value, why))
@@ -199,16 +182,11 @@ def device_options(
             ),
             Setting("pcmk_off_timeout", *_longest(spec)),
             Setting("pcmk_off_retries", *_tries(spec)),
+            Setting(
+                "pcmk_action_limit", "-1", "a fence does not wait for a monitor or another fence"
+            ),
+            Setting("pcmk_monitor_retries", "1", "the agent retries EC2 calls"),
         ]
-        if _is_tuned(spec):
-            settings += [
-                Setting(
-                    "pcmk_action_limit",
-                    "-1",
-                    "a fence does not wait for a monitor or another fence",
-                ),
-                Setting("pcmk_monitor_retries", "1", "the agent retries EC2 calls"),
-            ]
         settings += [each for each in _agent_options(spec, region) if each.name in parameters]
     elif spec.fencing.agent in BY_INSTANCE and "region" in parameters:
         settings.append(Setting("region", region, "the region of the instances"))
@@ -224,12 +202,6 @@ def device_options(
     return _override(settings, given)
 
 
-def _is_tuned(spec: Spec) -> bool:
-    """Return True for an agent of EC2, except for fence_aws as the first edition configures it."""
-    later = spec.edition != editions.FIRST
-    return spec.fencing.agent == OWN_AGENT or (later and stops_instances(spec))
-
-
 def _agent_options(spec: Spec, region: str) -> tuple[Setting, ...]:
     """Return the options of an agent of EC2; an installed version may lack some."""
     where = (
@@ -240,9 +212,8 @@ def _agent_options(spec: Spec, region: str) -> tuple[Setting, ...]:
         short = Setting("power_timeout", str(lease.STOP_TIMEOUT), "then the fallback has its turn")
         return (*where, short) if spec.fencing.has_fallback else where
     # fence_aws counts polls, not seconds: 80 allow 0.8 s per EC2 call within Pacemaker's 150.
-    polls = "80" if _is_tuned(spec) else "120"
     return (
-        Setting("power_timeout", polls, "then the call is retried: EC2 may have rejected it"),
+        Setting("power_timeout", "80", "then the call is retried: EC2 may have rejected it"),
         Setting("disable_timeout", "false", "under Pacemaker it would ignore power_timeout"),
         *where,
         Setting(SKIP_SHUTDOWN, "true", "a hung system is not waited for before it is stopped"),

@@ -21,7 +21,6 @@ from muster_spec.tables.checks import at, validate_each, validate_options
 from muster_spec.tables.facts import Facts
 from muster_spec.tables.live import Source
 from muster_spec.tables.resource_ids import clone_id
-from muster_spec.tables.resources import failure_handling
 from muster_spec.tables.resources.base import exported_clone, exported_meta, validate_clone
 from muster_spec.tables.sides import Configuration, Sides
 from muster_spec.tables.table import Table
@@ -101,8 +100,7 @@ class Groups(Table):
     def sources(self, place: Place, sides: Sides) -> Iterable[str]:
         if place.part == Part.MEMBERS:
             return ("address", "resource")
-        derived = failure_handling.is_derived(place, sides.spec)
-        return failure_handling.INPUTS if derived else ("group", "resource")
+        return ("group", "resource")
 
     def section(self, place: Place, sides: Sides) -> str:
         if is_secret(place.name):

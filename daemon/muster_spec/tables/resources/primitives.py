@@ -17,14 +17,14 @@ from muster_spec.cib import resources
 from muster_spec.cib.pcs import interval, pairs
 from muster_spec.cib.resources import agent_of
 from muster_spec.cib.tracked import Fragment, Read, Reading, read_pairs, refused
-from muster_spec.spec.resources import Resource
+from muster_spec.spec.resources import Resource, is_unit
 from muster_spec.spec.schema import Spec
 from muster_spec.spec.values import Scalar
 from muster_spec.tables.addresses.base import address_owners
 from muster_spec.tables.checks import OPTION_NAME, at, ids_of, validate_each, validate_options
 from muster_spec.tables.facts import Facts
 from muster_spec.tables.live import Source
-from muster_spec.tables.resources import agent_checks, failure_handling, services, services_export
+from muster_spec.tables.resources import agent_checks, services, services_export, unit_monitors
 from muster_spec.tables.resources.base import (
     DISK,
     PrimitiveTable,
@@ -35,8 +35,8 @@ from muster_spec.tables.resources.base import (
     validate_clone,
     without_monitor,
 )
-from muster_spec.tables.resources.failure_handling import UNIT_MONITOR
 from muster_spec.tables.resources.operations import exported_operations
+from muster_spec.tables.resources.unit_monitors import UNIT_MONITOR
 from muster_spec.tables.sides import Configuration, Sides
 from muster_spec.tables.table import Table
 
@@ -58,7 +58,7 @@ class Resources(PrimitiveTable):
 
     def create(self, spec: Spec, facts: Facts) -> Iterator[PcsCommand]:
         primitives = tuple(one for each in spec.resource for one in services.expanded(each, spec))
-        for each in failure_handling.with_defaults(replace(spec, resource=primitives)):
+        for each in unit_monitors.with_defaults(replace(spec, resource=primitives)):
             yield creating(each, facts.disks)
             yield from without_monitor("resource", each)
 
@@ -78,8 +78,6 @@ class Resources(PrimitiveTable):
         )
 
     def sources(self, place: Place, sides: Sides) -> Iterable[str]:
-        if failure_handling.is_derived(place, sides.spec):
-            return failure_handling.INPUTS
         return services.timeout_inputs(place, sides) or self.keys
 
     def section(self, place: Place, sides: Sides) -> str:
@@ -103,7 +101,7 @@ class Resources(PrimitiveTable):
         return {"resource": [*_without_duplicates(source, found)]}
 
     def refine(self, spec: Spec) -> Spec:
-        spec = replace(spec, resource=failure_handling.without_defaults(spec))
+        spec = replace(spec, resource=unit_monitors.without_defaults(spec))
         return replace(spec, resource=services_export.collapsed(spec))
 
 
@@ -192,7 +190,7 @@ def _exported(source: Source, primitive: Element, parent: Element | None) -> Rea
         options[name] = reading.required(options[name])
     reading.mark(primitive, "class", "provider", "type")
     defaults = dict(live.recommended(agent))
-    if source.spec.edition > 1 and services.is_unit(agent):
+    if is_unit(agent):
         defaults["monitor"] = (dict(UNIT_MONITOR),)
     table = {
         "id": primitive.get("id", ""),

@@ -1,4 +1,4 @@
-"""From edition 3 on muster's own agents run systemd units and health checks (ADR 50).
+"""muster's own agents run systemd units and health checks (ADR 50).
 
 A unit becomes one `ocf:muster:service` with its check. Any other resource keeps its agent, and its
 check becomes `ID-health`, whose failures Pacemaker counts for the resource in `container`.
@@ -15,19 +15,20 @@ from muster_common.messages.message import Problem
 from muster_common.model.config_diff import Owner, Part, Place
 from muster_common.redaction import redact
 from muster_spec.cib.pcs import scalar
-from muster_spec.spec.resources import Health, Resource
+from muster_spec.spec import agent_sets
+from muster_spec.spec.resources import Health, Resource, is_unit
 from muster_spec.spec.schema import Spec
 from muster_spec.spec.values import Options, Scalar
 from muster_spec.tables.checks import at
 from muster_spec.tables.sides import Configuration, Sides
 
-EDITION = 3
-LONG_TIMEOUTS_EDITION = 4
 LONG_TIMEOUT = f"{health_checks.UNIT_TIMEOUT}s"
 RECOMMENDED_TIMEOUT = f"{health_checks.START_TIMEOUT}s"  # in the agents' metadata
 CHECK_SUFFIX = "-health"
 # Keys of the spec that decide which agent runs a unit.
-INPUTS = frozenset({"resource", "resource-defaults-set", "resource-op-defaults-set"})
+INPUTS = frozenset(
+    {agent_sets.KEY, "resource", "resource-defaults-set", "resource-op-defaults-set"}
+)
 MONITOR: Options = {"interval": f"{health_checks.INTERVAL}s", "timeout": "100s"}
 _MARGIN = 5  # seconds that the agent needs beyond a check's timeout
 # Keys of `Health` that are durations -> their least and greatest seconds.
@@ -50,15 +51,10 @@ _SHALLOW = re.compile(r"(?:systemd|service|lsb):.+|(?:ocf:heartbeat:)?(?:anythin
 _NO_PROCESS = (".mount", ".timer", ".path")
 
 
-def is_unit(agent: str) -> bool:
-    """Return True for the agent of a systemd unit."""
-    return agent.startswith(("systemd:", "service:"))
-
-
 def is_wrapped(resource: Resource, spec: Spec) -> bool:
     """Return True if muster's agent runs the resource's unit."""
     return (
-        spec.edition >= EDITION
+        spec.agent_set > agent_sets.NATIVE_UNITS
         and is_unit(resource.agent)
         and not (resource.native_agent or resource.bundle or "status" in resource.operations)
         and not _has_rule_on_units(spec)
@@ -92,8 +88,7 @@ def unchecked(spec: Spec) -> Iterator[tuple[int, Resource]]:
 def _can_be_checked(resource: Resource, spec: Spec) -> bool:
     groups = (each for each in spec.group if each.id == resource.group)
     is_cloned = resource.clone is not False or any(each.clone is not False for each in groups)
-    newest = replace(spec, cluster=replace(spec.cluster, edition=EDITION))
-    return not resource.bundle and (not is_cloned or is_wrapped(resource, newest))
+    return not resource.bundle and (not is_cloned or is_wrapped(resource, spec))
 
 
 # --- validate ---
@@ -111,10 +106,7 @@ def validate(resource: Resource, spec: Spec) -> Iterator[Problem]:
     for key, why in _mistakes(resource, health, spec):
         name = f"health.{key}" if isinstance(resource.health, Health) else "health"
         yield from at(name, messages.HEALTH_INVALID(resource=resource.id, name=name, why=why))
-    if spec.edition < EDITION:
-        problem = messages.HEALTH_NEEDS_EDITION(resource=resource.id, edition=spec.edition)
-        yield from at("health", problem)
-    elif not _can_be_checked(resource, spec):
+    if not _can_be_checked(resource, spec):
         yield from at("health", messages.HEALTH_UNSUPPORTED(resource=resource.id))
 
 
@@ -128,7 +120,7 @@ def _mistakes(resource: Resource, health: Health, spec: Spec) -> Iterator[tuple[
         if (given := getattr(health, key)) is not None and not least <= _seconds(given) <= most:
             yield key, f"it should be a duration from {least} to {most} seconds"
     if not is_wrapped(resource, spec):
-        if health.kill_after is not None and spec.edition >= EDITION:
+        if health.kill_after is not None:
             yield "kill_after", "it applies only to a systemd unit that muster's agent runs"
         return
     timeout = _seconds(health.timeout or health_checks.TIMEOUT)
@@ -164,7 +156,7 @@ def expanded(resource: Resource, spec: Spec) -> tuple[Resource, ...]:
         options: Options = {"unit": unit, **resource.options, **_options(health)}
         options |= {"init_script": True} if standard == "service" else {}
         operations = _operations(resource, health)
-        for action in with_long_timeout(replace(resource, operations=operations), spec):
+        for action in list_long_timeouts(resource, spec):
             given = operations.get(action, {})
             if isinstance(given, dict):
                 operations[action] = {**given, "timeout": LONG_TIMEOUT}
@@ -177,9 +169,14 @@ def expanded(resource: Resource, spec: Spec) -> tuple[Resource, ...]:
     return plain, replace(check, operations=_operations(check, health))
 
 
+def list_long_timeouts(unit: Resource, spec: Spec) -> Iterator[str]:
+    """Yield the actions of a `[[resource]]` for muster's agent that get `LONG_TIMEOUT`."""
+    return with_long_timeout(replace(unit, operations=_operations(unit, unit.health_check)), spec)
+
+
 def with_long_timeout(unit: Resource, spec: Spec) -> Iterator[str]:
     """Yield the actions whose duration the spec leaves to the unit's own timeouts."""
-    if spec.edition < LONG_TIMEOUTS_EDITION or not unit.default_operations:
+    if not unit.default_operations:
         return
     defaults = (spec.resource_op_defaults, *(each.meta for each in spec.resource_op_defaults_set))
     for action in ("start", "stop"):
@@ -230,7 +227,7 @@ def timeout_inputs(place: Place, sides: Sides) -> frozenset[str]:
 
 
 def without_disabled_checks(wanted: Configuration, live: Configuration) -> Configuration:
-    """Return the live side without checks such as `health=false`, which release 0.3.0 built.
+    """Return the live side without the checks that a CIB may have stored as `health=false`.
 
     The agents ignore them, and deleting an `ID-health` would restart the rest of its group.
     """

@@ -7,19 +7,17 @@ from dataclasses import replace
 from muster_common import health_checks
 from muster_common.health_checks import CHECK_AGENT, SERVICE_AGENT
 from muster_spec.cib.pcs import scalar
-from muster_spec.spec.resources import Health, Resource
+from muster_spec.spec.resources import Health, Resource, is_unit
 from muster_spec.spec.schema import Spec
 from muster_spec.spec.values import Options, Scalar
 from muster_spec.tables.resources.services import (
     CHECK_SUFFIX,
-    EDITION,
     LONG_TIMEOUT,
     MONITOR,
     OPTIONS,
     RECOMMENDED_TIMEOUT,
     duration,
     expanded,
-    is_unit,
     is_wrapped,
     validate,
     with_long_timeout,
@@ -31,8 +29,6 @@ def collapsed(spec: Spec) -> tuple[Resource, ...]:
 
     A primitive that no entry would reproduce, such as one changed by hand, stays as it is.
     """
-    if spec.edition < EDITION:
-        return spec.resource
     primitives = {each.id: _with_interval(each) for each in spec.resource}
     positions = {name: index for index, name in enumerate(primitives)}
     references = repr(replace(spec, resource=()))
@@ -97,7 +93,7 @@ def _as_unit(primitive: Resource) -> Resource:
 
 
 def _with_own_timeouts(unit: Resource, spec: Spec) -> Resource:
-    """Omit the edition's timeouts, and spell out the agent's where the edition has others."""
+    """Omit muster's timeouts, and spell out the agent's where muster would set others."""
     operations, health = dict(unit.operations), unit.health_check
     for action in with_long_timeout(replace(unit, operations={}), spec):
         if operations.get(action) == {"timeout": LONG_TIMEOUT}:

@@ -61,6 +61,7 @@ TIMEOUTS: Mapping[Verb, float] = {
     Verb.RESTORE_FILES: 480.0,  # may also start pcsd, and restart the cluster on this node
     Verb.ADOPT: 300.0,  # as configure, and a fencing device starts
     Verb.AVOID: 60.0,
+    Verb.MIGRATE: 240.0,
     Verb.TAKE_OVER: 1800.0,  # as drain
     Verb.DEPART: 1800.0,  # the DC drains itself
     Verb.REPAIR: 600.0,  # as admit

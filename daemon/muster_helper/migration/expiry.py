@@ -1,0 +1,72 @@
+"""Removes the failure timeouts that edition 2 computed.
+
+With them a failed stop can expire before its fence succeeds, so that the resource runs twice. The
+supervisor retries failures instead (ADR 51).
+"""
+
+from collections.abc import Mapping
+
+from muster_common.pacemaker import cib_reader
+from muster_helper.migration.editing import DEFAULTS, Editor, is_duration
+from muster_spec.cib.pcs import interval
+from muster_spec.spec.resources import Resource
+from muster_spec.spec.schema import Spec
+from muster_spec.spec.values import Scalar
+
+_NAME = "failure-timeout"
+_LEVEL = 2  # no other had them
+_LEAST, _MARGIN = 150, 30  # seconds
+_UNTIL_CLEANUP = frozenset({"block", "standby", "stop"})  # values of on-fail that expiry would undo
+
+
+def remove(editor: Editor, spec: Spec) -> None:
+    """Remove the cluster's timeout, and then those that exempted single resources from it."""
+    if cib_reader.migration_level(editor.cib) != _LEVEL or _NAME in spec.resource_defaults:
+        return
+    usual, live = _compute_default(spec), cib_reader.defaults(editor.cib).get(_NAME)
+    if is_duration(live, f"{usual}s"):
+        editor.remove(editor.section("rsc_defaults"), DEFAULTS, _NAME)
+    elif live is not None:
+        return  # an administrator's timeout still needs the exemptions
+    for resource in spec.resource:
+        primitive = editor.primitives.get(resource.id)
+        own = _compute_exemption(resource, usual)
+        if primitive is None or own is None or _NAME in resource.meta:
+            continue
+        if is_duration(cib_reader.pairs(primitive, DEFAULTS).get(_NAME), own) and not _may_inherit(
+            editor, resource.id
+        ):
+            editor.remove(primitive, DEFAULTS, _NAME)
+
+
+def _may_inherit(editor: Editor, name: str) -> bool:
+    """Return True if a resource would get a timeout from a set with a rule, or from a parent."""
+    parents = (
+        each
+        for each in editor.section("resources").iter()
+        if each.find(f".//primitive[@id='{name}']") is not None
+    )
+    holders = (editor.section("rsc_defaults"), *parents)
+    return any(each.find(f"{DEFAULTS}/nvpair[@name='{_NAME}']") is not None for each in holders)
+
+
+def _compute_default(spec: Spec) -> int:
+    operations = (
+        *(options for resource in spec.resource for _, options in resource.actions),
+        *(each.meta for each in spec.resource_op_defaults_set),
+        spec.resource_op_defaults,
+    )
+    return max(_LEAST, *(_seconds(each, "timeout") + _MARGIN for each in operations))
+
+
+def _compute_exemption(resource: Resource, usual: int) -> str | None:
+    if any(options.get("on-fail") in _UNTIL_CLEANUP for _, options in resource.actions):
+        return "0s"
+    cycles = (_seconds(one, "interval") + _seconds(one, "timeout") for _, one in resource.actions)
+    longest = max(cycles, default=0)
+    return f"{2 * longest}s" if longest + _MARGIN > usual else None
+
+
+def _seconds(options: Mapping[str, Scalar], key: str) -> int:
+    found = interval("", {"interval": options.get(key, 0)})
+    return found // 1000 if isinstance(found, int) else 0

@@ -1,0 +1,53 @@
+"""The values with which a CIB without a mark runs the distribution's agents (ADR 97).
+
+Most cannot change without a restart, and a faster monitor of a unit would fail more often during
+`systemctl daemon-reexec`. So the migration leaves them, and they are no drift. A change of the
+cluster's agents updates them.
+"""
+
+from muster_common.health_checks import SERVICE_AGENT
+from muster_common.model.config_diff import Owner, Part, Place
+from muster_spec.cib.canonical import normal
+from muster_spec.spec.resources import is_unit
+from muster_spec.tables.addresses.base import GUARD, UNGUARDED_OPERATIONS, address_owners
+from muster_spec.tables.resource_ids import START_BAN
+from muster_spec.tables.resources.unit_monitors import PCS_INTERVAL, UNIT_MONITOR
+from muster_spec.tables.sides import Sides
+
+# An option of fence_aws -> its stored value, and muster's default.
+_FENCING = {
+    "pcmk_action_limit": ("", "-1"),
+    "pcmk_monitor_retries": ("", "1"),
+    "power_timeout": ("120", "80"),
+    "skip_os_shutdown": ("true", "false"),  # on Xen
+}
+
+
+def is_kept(place: Place, sides: Sides) -> bool:
+    """Return True if a difference is only between such a value and the present default."""
+    if place.kind == "constraint":
+        name = place.owner.removesuffix(START_BAN)
+        return name != place.owner and _is_unguarded(Owner("resource", name), sides)
+    owner = Owner(place.kind, place.owner)
+    wanted, live = sides.of(owner)
+    was, wish = live.get(place, ""), wanted.get(place, "")
+    agent = live.get(Place(*owner, Part.AGENT), "")
+    if place.kind == "stonith":
+        return agent == "stonith:fence_aws" and _FENCING.get(place.name) == (was, wish)
+    action = place.operation.action if place.operation else ""
+    if _is_unguarded(owner, sides):
+        if place.part == Part.OPTION:
+            return place.name in {GUARD, "monapi"} and not was
+        former = UNGUARDED_OPERATIONS.get(action, {}).get(place.name, "")
+        return bool(action) and (not was or normal(place, was) == normal(place, former))
+    intervals = [normal(place, each) for each in (PCS_INTERVAL, UNIT_MONITOR["interval"])]
+    is_service = is_unit(agent) or agent == SERVICE_AGENT  # a replaced agent keeps the operations
+    is_interval = is_service and (action, place.name) == ("monitor", "interval")
+    return is_interval and [normal(place, was), normal(place, wish)] == intervals
+
+
+def _is_unguarded(owner: Owner, sides: Sides) -> bool:
+    wanted, live = sides.of(owner)
+    guard = Place(*owner, Part.OPTION, GUARD)
+    is_address = owner in sides.derived(address_owners)
+    return is_address and bool(live) and guard in wanted and guard not in live
