@@ -12,6 +12,8 @@ from muster_common.pacemaker.values import is_false, is_true
 
 AGENT = "ocf:muster:postgresql"
 DATA_ROOT = "/var/lib/muster-data"
+RUN_ROOT = "/run/muster-postgresql"  # has a folder for each resource, with files such as these
+PROMOTED, ELECTED, STARTED = "promoted", "elected", "started.json"
 ROLE, SOCKETS = "muster_replication", "/var/run/postgresql"
 NO_SECRET = "none"  # noqa: S105 - turns the secret off
 COPIES_TOPIC = "copies"  # of the report on a node's restored copies
@@ -44,7 +46,7 @@ class Options:
     archive: str = ""
     archive_retention: int = RETENTION
     extensions: tuple[str, ...] = ()
-    create_roles: bool | None = None  # None: as the cluster's edition has it
+    create_roles: bool | None = None  # None: only an owner that the agent creates gets the right
 
 
 NAMES = tuple(Options.__dataclass_fields__)

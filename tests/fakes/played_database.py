@@ -122,17 +122,16 @@ class _Pacemaker(Pacemaker):
         members = {x: Member(x, True, True, dict(db.attributes[x])) for x in db.attributes}
         return View("postgres", members, db.record, db.is_in_maintenance)
 
-    def write(self, record):
+    def amend(self, record, _old):
         self._db.tell("<record>" if record.generation == RECORD.generation else "<commit>")
         self._db.record = record
 
     def swap(self, record, view):
         if view.record != self._db.record:
             raise StepError("cibadmin: No such device or address")
-        self.write(record)
+        self.amend(record, view.record)
 
-    def claim(self, record, _old):
-        self.write(record)
+    claim = amend
 
     def set_score(self, node, score, _view=None):
         self._db.attributes[node][f"{SCORE}db"] = score

@@ -82,17 +82,18 @@ class Agents:
         def set_score(_pacemaker, node, score, _view=None):
             self.set(f"{node}.{SCORE}", score)
 
-        def swap(pacemaker, record, view):
-            if self.record != view.record:
+        def amend(_pacemaker, record, old):
+            if self.record != old:
                 raise StepError("cibadmin: No such device or address")
-            pacemaker.write(record)
+            self.set("record", record.dumps())
 
-        monkeypatch.setattr(Pacemaker, "swap", swap)
+        monkeypatch.setattr(Pacemaker, "amend", amend)
+        monkeypatch.setattr(Pacemaker, "claim", amend)
+        monkeypatch.setattr(Pacemaker, "swap", lambda own, new, view: amend(own, new, view.record))
         monkeypatch.setattr(Pacemaker, "read", lambda _: self.view())
         monkeypatch.setattr(Pacemaker, "publish", publish)
         monkeypatch.setattr(Pacemaker, "note", lambda *_: None)
         monkeypatch.setattr(Pacemaker, "set_score", set_score)
-        monkeypatch.setattr(Pacemaker, "write", lambda _, new: self.set("record", new.dumps()))
         monkeypatch.setattr(View, "is_settled", lambda _: not self.get("fence-pending"))
 
     # --- actions ---
@@ -174,7 +175,8 @@ class Agents:
         for each in (self.b, self.c):
             members.copy(each)
         configuration.write_replication(a, voters=Voters.of("bc"))
-        (a.run / "promoted").touch()
+        a.markers.allow_archiving()
+        a.markers.mark_promoted()
         self.set("record", members.record.dumps())
         for each, score in ((a, "1001"), (self.b, "1000"), (self.c, "1000")):
             self.set(f"{each.node}.{SCORE}", score)

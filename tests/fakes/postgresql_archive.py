@@ -6,7 +6,6 @@ import pytest
 
 from muster_agent.postgresql import configuration, primary, programs, startup
 from muster_agent.postgresql.archive import Archive
-from muster_agent.postgresql.pacemaker import Pacemaker
 from muster_agent.postgresql.rules import format_lsn, parse_lsn
 from postgresql_servers import wait_for
 
@@ -36,7 +35,6 @@ def add_archive(agents, monkeypatch):
 
     monkeypatch.setattr(programs.syslog, "syslog", log)
     monkeypatch.setattr(Archive, "_locate", lambda _: {"repo1-path": repository})
-    monkeypatch.setattr(Pacemaker, "claim", lambda pacemaker, new, _: pacemaker.write(new))
     monkeypatch.setattr(configuration, "SOCKETS", members.root)
     monkeypatch.setattr(members, "configure", configure)
     monkeypatch.setattr(startup, "start", start)

@@ -165,7 +165,6 @@ def test_new_port_restarts_only_a_standby_and_ends_its_jobs_first(scene, name):
 
 @halted
 def test_demoted_primary_hands_over_its_wal_and_may_archive_the_rest(scene):
-    scene["a"].markers.forbid_archiving()  # as after a promotion by release 0.4.0
     assert scene.act("a", "demote", candidate="b") == ocf.SUCCESS
     assert scene.world.find_primary() is None
     assert not scene["a"].markers.read_mode().is_promoted

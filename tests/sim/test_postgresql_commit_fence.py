@@ -13,8 +13,8 @@ from muster_sim.postgresql import commit_fence
 from muster_sim.postgresql.scene import Scene
 
 
-def play(script, size=3, edition=6):
-    Scene(size, edition).play(lambda scene: (scene.halt(), script(scene)))
+def play(script, size=3):
+    Scene(size).play(lambda scene: (scene.halt(), script(scene)))
 
 
 def lose(scene, names):
@@ -60,10 +60,28 @@ def test_primary_is_fenced_only_if_the_absent_voters_cannot_suffice(size, lost, 
 
 def test_primary_that_has_not_marked_the_record_waits_for_ec2():
     def script(scene):
+        scene.cluster.cib.record = replace(scene.record, is_fenceable=False)
         lose(scene, "a")
         assert (fence(scene, "a"), is_committing(scene)) == (False, True)
 
-    play(script, edition=5)
+    play(script)
+
+
+@pytest.mark.parametrize("marks", [(5,), (5, 6), (5, 6, 5), (5, 6, 5, 6)], ids=str)
+def test_running_primary_has_the_fence_whenever_the_configuration_is_migrated(marks):
+    def script(scene):
+        server, backup = scene.a.postmaster, scene.cluster.cib.copy()
+        for mark in marks[1:]:
+            scene.world.is_migrated = mark == 6
+            if mark == 5:
+                scene.cluster.revert(backup)
+            scene.kernel.sleep(60)
+        scene.halt()
+        assert scene.a.postmaster is server
+        lose(scene, "a")
+        assert (fence(scene, "a"), is_committing(scene)) == (marks[-1] == 6, marks[-1] == 5)
+
+    Scene(is_migrated=False).play(script)
 
 
 @pytest.mark.parametrize("change", [{"target": "c"}, {"ring": 0}, {"record": digest("other")}])
@@ -109,11 +127,11 @@ def test_standby_that_is_lost_between_two_requests_is_fenced_too():
     play(script, 5)
 
 
-def test_probe_ends_a_returning_primary_even_in_an_older_edition():
+def test_probe_ends_a_returning_primary_after_the_mark_has_fallen():
     def script(scene):
         lose(scene, "a")
         assert fence(scene, "a")
-        scene.world.edition = 5
+        scene.world.is_migrated = False
         scene.cluster.readmit(scene.a)
         assert scene.act("a", "monitor", is_probe=True) == ocf.FAILED_PROMOTED
 
@@ -133,7 +151,7 @@ def test_voter_that_has_missed_the_fence_counts_only_after_its_own_refusal():
     play(script, 5)
 
 
-def test_standby_that_an_earlier_release_has_configured_refuses_too():
+def test_standby_whose_configuration_lacks_the_refusal_refuses_too():
     def script(scene):
         configuration.write_replication(scene["b"], "a")
         lose(scene, "a")

@@ -40,4 +40,4 @@ def test_no_standby_is_promoted_beside_a_primary_that_was_lost_during_its_demoti
         assert scene.act("b", "promote") == ocf.ERR_GENERIC
         assert (scene.record.primary, seat.is_expected) == ("a", True)
 
-    Scene(edition=6).play(script)
+    Scene().play(script)

@@ -1,7 +1,5 @@
 """The record goes back at the worst moments (ADR 90)."""
 
-from dataclasses import replace
-
 import pytest
 
 from muster_agent import ocf
@@ -86,14 +84,14 @@ def test_new_voter_counts_only_once_a_majority_keeps_the_record(scene):
     assert scene.a.postmaster.voters == Voters.of("bc").setting
 
 
-@pytest.mark.parametrize("peer", ["unheard", "of 0.5.0", "overridden"])
+@pytest.mark.parametrize("peer", ["unheard", "overridden"])
 @halted
 def test_election_needs_the_announcements_of_a_majority(scene, peer):
     change_record(scene, voters=Voters.of("b"))
     scene["b"]
     crash(scene, "a")
     end_supervisors(scene, scene.c)
-    scene.cluster.cib.transient["c"] = {f"{HOLDING}db": "none"} if peer == "of 0.5.0" else {}
+    scene.cluster.cib.transient["c"] = {}
     publish(scene, "b", OVERRIDE, "true" if peer == "overridden" else None)
     status = scene.act("b", "promote")
     assert (status, scene.record.primary) == ((1, "a") if peer == "unheard" else (0, "b"))
@@ -104,7 +102,7 @@ def test_writes_that_only_a_lost_member_keeps_do_not_outrank_a_later_promotion(s
     end_supervisors(scene, scene.b, scene.c)
     before = scene.cluster.cib.copy()
     for timeline in range(5, 9):
-        scene["a"].pacemaker.write(replace(scene.record, archived=timeline))
+        change_record(scene, archived=timeline)
     scene["b"]
     crash(scene, "a")
     scene.cluster.revert(before)
@@ -152,15 +150,17 @@ def test_former_data_can_be_forced_after_the_loss_of_the_only_restored_copy(scen
 
 
 @pytest.mark.parametrize(
-    ("edition", "holding", "is_forced", "is_promoted"),
+    ("is_migrated", "holding", "is_forced", "is_promoted"),
     [
-        *((6, holding, False, False) for holding in ("none", "other", None)),
-        (6, "none", True, True),
-        (6, "1", False, True),
-        (5, "none", False, True),
+        *((True, holding, False, False) for holding in ("none", "other", None)),
+        (True, "none", True, True),
+        (True, "1", False, True),
+        (False, "none", False, False),
     ],
 )
-def test_holder_without_data_does_not_confirm_the_record(edition, holding, is_forced, is_promoted):
+def test_holder_without_data_does_not_confirm_the_record(
+    is_migrated, holding, is_forced, is_promoted
+):
     """It may have acknowledged the commits of the absent member, under a newer record."""
 
     def script(scene):
@@ -174,4 +174,4 @@ def test_holder_without_data_does_not_confirm_the_record(edition, holding, is_fo
         assert (scene.act("a", "promote") == ocf.SUCCESS) == is_promoted
         assert (scene.record.generation != generation) == is_forced
 
-    Scene(3, edition).play(script)
+    Scene(is_migrated=is_migrated).play(script)

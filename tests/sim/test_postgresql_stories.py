@@ -178,7 +178,7 @@ def standby_that_somebody_has_promoted_is_not_elected_beside_a_closed_one(scene)
 @story
 def candidate_that_was_catching_up_does_not_overwrite_the_record_of_a_restore(scene):
     def commit_restore(server):
-        server.pacemaker.write(restored)
+        server.pacemaker.claim(restored, scene.record)
 
     scene.halt()
     configuration.write_replication(scene["b"])
@@ -194,7 +194,7 @@ def candidate_that_was_catching_up_does_not_overwrite_the_record_of_a_restore(sc
 @story
 def candidate_does_not_overwrite_a_restore_that_commits_at_the_last_moment(scene):
     def commit_restore(server):
-        server.pacemaker.write(restored)
+        server.pacemaker.claim(restored, scene.record)
         return "ee"
 
     scene.halt()
@@ -267,7 +267,7 @@ def nobody_copies_after_a_promotion_has_failed_with_its_history_written(scene):
 
 
 @story
-def job_of_an_earlier_release_that_waits_for_an_abandoned_timeline_is_replaced(scene):
+def unmarked_job_that_waits_for_an_abandoned_timeline_is_replaced(scene):
     scene.halt()
     assert scene.act("b", "stop") == scene.act("b", "start") == ocf.SUCCESS
     server, (timeline, lsn) = scene["b"], scene.b.database.end

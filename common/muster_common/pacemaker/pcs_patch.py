@@ -1,7 +1,7 @@
 """Runs the pcs commands that would replace the whole configuration as patches (ADR 81).
 
 They write back what they have read seconds before, and so revert what others have written:
-scores, marks, and records, of which a member of 0.5.0 keeps no copy (ADR 90).
+scores and marks, of which no member keeps a copy (ADR 90).
 """
 
 import re

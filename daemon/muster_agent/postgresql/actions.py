@@ -220,9 +220,9 @@ class Instance:
         due = jobs.find_due(self._mode, vitals, ascii(self._given), stamps, now)
         for task, subject in due.items():
             if task is Task.JOIN:
-                # That of 0.4.0 waits for good behind the history of a failed promotion.
+                # An unmarked one waits for good behind the history of a failed promotion.
                 is_copying = (self._server.directory / "staging").exists()
-                if self._markers.has_old_joiner and not vitals.replication and not is_copying:
+                if self._markers.has_unmarked_joiner and not vitals.replication and not is_copying:
                     self._joining.stop()
                 self._joining.start(self._join)
                 continue

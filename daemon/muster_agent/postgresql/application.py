@@ -16,7 +16,6 @@ from muster_common.messages import postgresql_settings as messages
 from muster_common.postgresql_options import NO_SECRET
 
 TOPIC = "application"
-_ROLES_BY_DEFAULT = 4  # the first such edition
 _LOCK = "SELECT pg_advisory_lock(hashtext('muster application'));"  # two jobs call this module
 _DEFINER = "RETURNS void LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp"
 _REQUIRE_OWN = """IF NOT EXISTS (
@@ -54,6 +53,15 @@ _REVOKE = """SELECT format('ALTER ROLE %I NOCREATEROLE', {owner}) \\gexec
 SELECT format('REVOKE ALL ON ALL FUNCTIONS IN SCHEMA muster FROM %I', {owner})
 WHERE to_regnamespace('muster') IS NOT NULL \\gexec
 """
+# One transaction: a later run could not tell an interrupted creation from an administrator's role.
+_OWNER = """{lock} BEGIN;
+SELECT NOT EXISTS (SELECT FROM pg_roles WHERE rolname = {owner}) AS is_missing \\gset
+\\if :is_missing
+SELECT format('CREATE ROLE %I LOGIN CREATEDB', {owner}) \\gexec
+{grant}
+\\endif
+COMMIT;
+"""
 _EXTENSION = """SELECT {target} AS target \\gset
 \\connect -reuse-previous=on :target
 {lock}
@@ -62,12 +70,20 @@ CREATE EXTENSION IF NOT EXISTS "{name}" CASCADE;
 """
 
 
+def create_owner(server: Server, owner: str) -> None:
+    """Create a missing owner, by default with the right to create roles. Raises StepError."""
+    name = _literal(owner)
+    is_default = server.options.create_roles is None
+    grant = f"{_FUNCTIONS}\n{_GRANT.format(owner=name)}" if is_default else ""
+    server.query(_OWNER.format(lock=_LOCK, owner=name, grant=grant), timeout=60)
+
+
 def provide(server: Server, view: View, owner: str, database: str) -> None:
     """Apply the options to a login that exists. A failure is reported, not raised."""
     atomic_files.replace(server.run / "owner", json.dumps([owner, database]).encode(), 0o600)
     problems = []
     try:
-        _allow_roles(server, view, owner)
+        _allow_roles(server, owner)
     except StepError as failed:
         problems.append(f"create_roles: {failed}")
     escaped = database.replace("\\", "\\\\").replace("'", "\\'")
@@ -91,14 +107,15 @@ def repeat(server: Server, view: View) -> None:
         provide(server, view, *json.loads(path.read_bytes()))
 
 
-def _allow_roles(server: Server, view: View, owner: str) -> None:
-    """Grant or revoke the right. By default an older edition keeps what an administrator chose."""
-    given = server.options.create_roles
-    if not owner or (given is None and view.edition < _ROLES_BY_DEFAULT):
+def _allow_roles(server: Server, owner: str) -> None:
+    """Grant or revoke the right. Without the option, the owner keeps what it has."""
+    given, applied = server.options.create_roles, server.run / "roles"
+    if not owner or given is None:
+        applied.unlink(missing_ok=True)  # an administrator may change the right from now on
         return
     change = (_REVOKE if given is False else _GRANT).format(owner=_literal(owner))
     sql = f"{_LOCK} BEGIN; {'' if given is False else _FUNCTIONS}\n{change}COMMIT;"
-    digest, applied = hashlib.sha256(sql.encode()).hexdigest(), server.run / "roles"
+    digest = hashlib.sha256(sql.encode()).hexdigest()
     if not applied.exists() or applied.read_text("ascii") != digest:
         server.query(sql, timeout=60)
         applied.write_text(digest, "ascii")

@@ -47,7 +47,7 @@ _OVERDUE = 240.0  # seconds that a finished segment may wait for the archiver
 _SEGMENT_SIZES = (16 << 20, *(1 << bits for bits in range(20, 31)))  # the usual one first
 _LOG = re.compile(r"[0-9A-F]{16}")  # a folder of segments
 _CHECKSUM = re.compile(r"([0-9A-F]{24})-([0-9a-f]{40})")
-_ABANDONED = ".abandoned"  # by this suffix, release 0.5.0 keeps recovery from fetching a history
+_ABANDONED = ".abandoned"  # a file with this suffix keeps recovery from fetching that history
 # Text in pgBackRest's error, and its likely cause. The first match counts.
 _CAUSES = {
     imds.SERVICE[0]: "user postgres cannot reach instance metadata, which muster-imds-guard blocks",

@@ -14,8 +14,7 @@ if [ "$backlog" -gt 4 ]; then
         exit 0
     fi
 fi
-# A primary that release 0.4.0 has promoted has only the second file.
-if [ ! -e "${0%/*}/elected" ] && [ ! -e "${0%/*}/promoted" ]; then
+if [ ! -e "${0%/*}/elected" ]; then
     echo "muster: this server does not archive, because the cluster has not promoted it" >&2
     is_stopping && exit 126
     exit 1

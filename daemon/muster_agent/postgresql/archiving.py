@@ -42,7 +42,7 @@ def _require_commit(server: Server, view: View) -> None:
     """Restores follow the newest backup, so a primary that has outlived its fence takes none."""
     try:
         # Without voters, as after a restore, it can have no successor.
-        if view.has_commit_fence and view.record and view.record.voters.names:
+        if view.record and view.record.voters.names:
             server.query(_COMMIT, timeout=_PATIENCE)
     except StepError as failed:
         raise StepError(f"a backup waits until a standby acknowledges a commit: {failed}") from None

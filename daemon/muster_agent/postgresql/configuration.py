@@ -36,7 +36,6 @@ _KEEPALIVES = {
     "tcp_keepalives_idle": "60",
     "tcp_keepalives_interval": "10",
 }
-_KEEPALIVES_EDITION = 5
 _LOADED = ".loaded"  # ends the name of a mark that the server has been told of a file
 _OPENSSL = "[req]\ndistinguished_name=dn\n[dn]\n[ca]\nbasicConstraints=critical,CA:TRUE\n"
 
@@ -94,7 +93,6 @@ def effective(
     *,
     reads_archive: bool,
     is_primary: bool,
-    edition: int,
 ) -> dict[str, str]:
     """Return all settings for the data that is in place. Raises StepError.
 
@@ -104,12 +102,10 @@ def effective(
         named: see `wanted_limits`. Any other limit stays as high as the data has it.
         reads_archive: for a restore; an outage of S3 must not hold up a standby.
         is_primary: only then can a limit be lower than the data's.
-        edition: of the cluster's defaults.
     """
     repository = archive(server)
     archiving = repository.settings() if repository else {"archive_mode": "off"}
-    keepalives = _KEEPALIVES if edition >= _KEEPALIVES_EDITION else {}
-    settings = DEFAULTS | keepalives | archiving | dict(wanted)
+    settings = DEFAULTS | _KEEPALIVES | archiving | dict(wanted)
     if not reads_archive:
         settings["restore_command"] = ""
     control, limits = server.control(), wanted_limits(wanted, named)
@@ -184,7 +180,7 @@ def locate_refusal(server: Server, record: Record) -> Path:
 
 
 def ignores_refusal(server: Server, record: Record) -> bool:
-    """Return True if the primary was made the source in an earlier term, or by release 0.5.0."""
+    """Return True if the primary is the source, but its present term's refusal is not included."""
     path = server.run / "replication.conf"
     text = path.read_text("utf-8") if path.exists() else ""
     return f"'host={record.primary} " in text and str(locate_refusal(server, record)) not in text

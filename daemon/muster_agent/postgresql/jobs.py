@@ -11,7 +11,7 @@ from muster_agent.postgresql.modes import Mode
 class Task(Enum):
     """The work of a job, with the names of its lock and its stamp. A stop ends them in this order.
 
-    packaging/ocf/postgresql and the running jobs of an earlier release use the same names.
+    packaging/ocf/postgresql and the jobs that outlive an upgrade use the same names.
     """
 
     APPLY_SETTINGS = "tune.lock", "tuned"  # tuning.py; it may restart the server

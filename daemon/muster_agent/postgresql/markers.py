@@ -15,10 +15,10 @@ from muster_agent.postgresql.jobs import Stamp, Task
 from muster_agent.postgresql.modes import Mode
 from muster_agent.postgresql.programs import Job
 from muster_agent.postgresql.runtime import Runtime
+from muster_common.postgresql_options import ELECTED, PROMOTED
 
-_PROMOTED, _ELECTED, _FOLLOWING = "promoted", "elected", "following"
 _CHANGING, _UNRESPONSIVE, _YIELDING = "changing", "unresponsive", "yielding"
-_JOINER = "joiner"
+_FOLLOWING, _JOINER = "following", "joiner"
 _HEAD_START = 2.0  # seconds for which a primary is new
 _IN_PLACE = 300.0  # seconds for which a primary may be silent while it restarts for its settings
 
@@ -32,7 +32,6 @@ class Memo(StrEnum):
     ARCHIVED = "archived"  # the archive's highest timeline
     RESTORE = "restore"  # a command's request for the switch to a restored copy
     RESTORE_FAILURE = "restore-failure"  # why that switch has failed
-    FENCEABLE = "fenceable"  # the primary may outlive a fence, whatever the edition is by then
     LOGIN = "login"  # the digest of the login that was applied
 
 
@@ -46,7 +45,7 @@ class Markers:
     def read_mode(self) -> Mode:
         """Return the current state."""
         try:
-            age = self.runtime.wall() - (self.folder / _PROMOTED).stat().st_mtime
+            age = self.runtime.wall() - (self.folder / PROMOTED).stat().st_mtime
         except FileNotFoundError:
             return self._read_unpromoted_mode()
         if self._is_restarting(_IN_PLACE):
@@ -93,15 +92,12 @@ class Markers:
 
     def mark_promoted(self) -> None:
         """To NEW_PRIMARY."""
-        (self.folder / _PROMOTED).touch()
+        (self.folder / PROMOTED).touch()
 
     def mark_demoted(self) -> None:
         """From a primary's state to a standby's. The server still archives its last segments."""
-        if (self.folder / _PROMOTED).exists():
-            with suppress(OSError):
-                self.allow_archiving()
         stamps = (Task.UPDATE_VOTERS.stamp, Task.BACK_UP.stamp, Task.APPLY_SETTINGS.stamp)
-        for name in (_PROMOTED, *stamps, Memo.PROBLEM, Memo.BLOCKED, Memo.LOGIN):
+        for name in (PROMOTED, *stamps, Memo.PROBLEM, Memo.BLOCKED, Memo.LOGIN):
             (self.folder / name).unlink(missing_ok=True)
 
     def forget_database(self) -> None:
@@ -132,11 +128,11 @@ class Markers:
 
     def allow_archiving(self) -> None:
         """Let the server archive, from its election to its next start as a standby."""
-        (self.folder / _ELECTED).touch()
+        (self.folder / ELECTED).touch()
 
     def forbid_archiving(self) -> None:
         """Undo `allow_archiving`."""
-        (self.folder / _ELECTED).unlink(missing_ok=True)
+        (self.folder / ELECTED).unlink(missing_ok=True)
 
     def mark_yielding(self) -> None:
         """Let a demoted server wait for its successor's promotion; a notification ends that."""
@@ -154,12 +150,12 @@ class Markers:
         return self.runtime.job(self.folder / task.lock)
 
     def mark_joiner(self) -> None:
-        """Note that a release after 0.4.0 runs the standby's job."""
+        """Note that the standby's job gets past the history of a failed promotion."""
         (self.folder / _JOINER).touch()
 
     @property
-    def has_old_joiner(self) -> bool:
-        """Whether the standby's job runs, and was started before the upgrade."""
+    def has_unmarked_joiner(self) -> bool:
+        """Whether the standby's job runs without that mark. A job outlives upgrades."""
         return not (self.folder / _JOINER).exists() and self.job(Task.JOIN).is_running
 
     def read_stamps(self) -> dict[Task, Stamp]:

@@ -58,16 +58,10 @@ class View:
     members: Mapping[str, Member]
     record: Record | None
     is_in_maintenance: bool = False  # the cluster, this node or the resource
-    edition: int = 1
     record_text: str = ""  # as it is stored
     copies: Snapshot = field(default=_NO_COPIES, compare=False)
     promoted: frozenset[str] = frozenset()  # by Pacemaker's history, which a fence erases
     promoting: frozenset[str] = frozenset()
-
-    @property
-    def has_commit_fence(self) -> bool:
-        """Whether the edition lets a primary outlive its fence."""
-        return self.edition >= commit_fence.EDITION
 
     @property
     def online(self) -> list[str]:
@@ -163,12 +157,9 @@ class Pacemaker:
         own = members[self.node].attributes if self.node in members else {}
         is_held = is_unmanaged or is_true(own.get("maintenance", ""))
         name = properties.get("cluster-name", "")
-        edition = cib_reader.stored_edition(root)
         promoted = commit_fence.list_promoted(root, self.resource)
         promoting = commit_fence.list_promoting(root, self.resource)
-        return View(
-            name, members, record, is_held, edition, text or "", copies, promoted, promoting
-        )
+        return View(name, members, record, is_held, text or "", copies, promoted, promoting)
 
     def attribute(self, view: View, node: str, name: str) -> str | None:
         """Return one of the resource's attributes on a member; None unless that is online."""
@@ -227,20 +218,15 @@ class Pacemaker:
         test = f"{state}//lrm_resource[@id='{self.resource}']"
         TOOLS.run(merge_if(test, [make_placeholder(node)]))
 
-    def write(self, record: Record) -> None:
-        """Replace the record. Only the promoted instance may, which Pacemaker keeps unique."""
-        self._put(self._number(record), None)
-        self.keeper.read()
-
     def amend(self, record: Record, old: Record | None) -> None:
-        """Like `write`, for a primary that may have been fenced since it has read `old`."""
+        """Replace the record as the primary, which may have been fenced since it has read `old`."""
         view = self._read_unchanged(old)
         self._put(self._count(record, view), view.record_text)
         self.keeper.read()
 
     def swap(self, record: Record, view: View) -> None:
         """Replace the record only if it is still the view's, however late the request arrives."""
-        is_incumbent = view.has_commit_fence and self.node in view.promoted
+        is_incumbent = self.node in view.promoted
         revision = self._count(record, view) if is_incumbent else self._number(record)
         self._put(revision, view.record_text)
 
@@ -283,17 +269,13 @@ class Pacemaker:
         name = self.record_name
         return to_revision(name, record).numbered(view.copies.get(name).number, 0)
 
-    def _put(self, revision: Revision, expected: str | None) -> None:
-        conditions = (
-            () if expected is None else (writes.has_value(revision.entries[0].id, expected),)
-        )
-        TOOLS.run(writes.put(revision, *conditions))
+    def _put(self, revision: Revision, expected: str) -> None:
+        TOOLS.run(writes.put(revision, writes.has_value(revision.entries[0].id, expected)))
 
 
 def to_revision(name: str, record: Record) -> Revision:
     """Return a record's property set, without a stamp."""
-    score = str(int(record.generation, 16) % 1_000_000)  # release 0.5.0 deletes the set by that
-    return Revision(name, (Entry(f"{name}-record", name, record.dumps()),), score=score)
+    return Revision(name, (Entry(f"{name}-record", name, record.dumps()),))
 
 
 def report(state: str, message: Message | None = None, detail: object = "") -> str:

@@ -35,7 +35,7 @@ def _try_settings(server: Server, former: Options) -> dict[str, Any]:
     try:
         with trial.prepared(server, new, old) as scratch:
             fixed = scratch.run(server.options.extensions)
-            # An earlier release may have left a limit higher than the settings say.
+            # A server may run with a higher limit than the settings say.
             is_change = fingerprint != startup.fingerprint(former)
             limits = configuration.LIMITS.keys() & new.keys() if is_change else set()
             values = {name: scratch.value(name) for name in sorted(fixed & {*changed, *limits})}

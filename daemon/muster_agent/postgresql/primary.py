@@ -45,8 +45,6 @@ WHERE line ~* '^synchronous_commit=(local|off|false|no|0)$'"""
 _LOGIN = """SET synchronous_commit = local; SET standard_conforming_strings = on;
 SET log_statement = none; SET log_min_error_statement = panic; SET log_min_duration_statement = -1;
 \\set VERBOSITY terse
-SELECT format('CREATE ROLE %I LOGIN CREATEDB', {username})
-WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = {username}) \\gexec
 SELECT format('ALTER ROLE %I PASSWORD %L', {username}, {password}) \\gexec
 SELECT format('CREATE DATABASE %I OWNER %I', {dbname}, {username})
 WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = {dbname}) \\gexec
@@ -62,7 +60,7 @@ def update_voters(server: Server) -> bool:
         return False
     record = _own_record(server, pacemaker, view)
     if (archived := int(server.markers.read_memo(Memo.ARCHIVED) or 0)) > record.last_timeline:
-        record = _write(pacemaker, view, record, replace(record, archived=archived))
+        record = _write(pacemaker, record, replace(record, archived=archived))
     standbys = voting.standbys(server, view)
     try:
         server.query(REPLICATION_ROLE)
@@ -78,7 +76,7 @@ def update_voters(server: Server) -> bool:
     except (secret.SecretError, StepError) as failed:
         pacemaker.publish(REPLICA, report("waiting", messages.SECRET_FAILED, failed))
         return False
-    record = _change_voters(server, view, record, wanted)
+    record = _change_voters(server, record, wanted)
     lags = {name: each.lag for name, each in standbys.items() if name in wanted.names}
     # One that admits no session is the last choice: it cannot catch up with another standby.
     lags |= {name: math.inf for name in lags if inquiry.is_closed(pacemaker, view, name)}
@@ -107,31 +105,27 @@ def _has_lasted(server: Server, *, is_blocked: bool) -> bool:
 
 
 def _own_record(server: Server, pacemaker: Pacemaker, view: View) -> Record:
-    """Return the record; rebuild one that was edited, or that a member of 0.5.0 has outdated."""
+    """Return the record; rebuild one that was edited or emptied."""
     record, generation = view.record, storage.generation(server)
     if record is not None and record.primary == server.node and storage.is_usable(server, record):
         return record
     state = server.state()
     record = Record(state.system_id, generation, server.node, Voters((), 0), state.replayed)
     record = replace(record, timeline=state.replayed.timeline)
-    return _write(pacemaker, view, view.record, record)
+    return _write(pacemaker, view.record, record)
 
 
-def _write(pacemaker: Pacemaker, view: View, old: Record | None, record: Record) -> Record:
-    if view.has_commit_fence:
-        pacemaker.amend(record, old)
-    else:
-        pacemaker.write(record)
+def _write(pacemaker: Pacemaker, old: Record | None, record: Record) -> Record:
+    pacemaker.amend(record, old)
     return record
 
 
-def _change_voters(server: Server, before: View, record: Record, wanted: Voters) -> Record:
+def _change_voters(server: Server, record: Record, wanted: Voters) -> Record:
     """Widen the record, change the setting, then narrow the record. Any step may be the last."""
     pacemaker = server.pacemaker
-    is_fenceable = before.has_commit_fence and server.options.min_copies > 1
-    is_fenceable = is_fenceable and not server.query(_ASYNCHRONOUS)
+    is_fenceable = server.options.min_copies > 1 and not server.query(_ASYNCHRONOUS)
     if (wide := replace(rules.widened(record, wanted), is_fenceable=is_fenceable)) != record:
-        record = _write(pacemaker, before, record, wide)
+        record = _write(pacemaker, record, wide)
     # Checked after the write: a partition that lacks it could promote by the former record.
     if (view := record_quorum.await_copies(server, record)) is None or not view.is_settled():
         refusal.end_if_deposed(server, pacemaker.read())
@@ -155,7 +149,7 @@ def _change_voters(server: Server, before: View, record: Record, wanted: Voters)
             if name in standbys and standbys[name].flushed >= floor.lsn
         ]
         if len(reached) >= min(wanted.acks, len(wanted.names)):
-            record = _write(pacemaker, view, record, replace(record, voters=wanted, floor=floor))
+            record = _write(pacemaker, record, replace(record, voters=wanted, floor=floor))
             break
         server.runtime.sleep(0.25)
     return record
@@ -181,12 +175,12 @@ def provide_login(server: Server, view: View, record: Record) -> None:
     """Complete the secret, and create the role and the database that it names."""
     if not (name := secret_name(server.options.secret_id, view.cluster, server.resource)):
         return
-    stored = secret.read(name, view.edition)
+    stored = secret.read(name)
     defaults = {"engine": "postgres", "username": "app", "password": secrets.token_urlsafe(24)}
     value = defaults | (stored or {}) | {"system_identifier": record.system_id}
     value = {"dbname": value["username"], "port": server.options.port} | value
     if stored is None:
-        secret.create(name, value, view.edition)
+        secret.create(name, value)
     elif value != stored:
         secret.update(name, value)
     login = {key: str(value[key]) for key in ("username", "password", "dbname")}
@@ -199,6 +193,7 @@ def provide_login(server: Server, view: View, record: Record) -> None:
     )
     digest = hashlib.sha256(sql.encode()).hexdigest()
     if server.markers.read_memo(Memo.LOGIN) != digest:
+        application.create_owner(server, login["username"])
         server.query(sql, timeout=60)
         server.markers.write_memo(Memo.LOGIN, digest)
     application.provide(server, view, login["username"], login["dbname"])

@@ -42,7 +42,7 @@ def launch(resource: str, argv: Sequence[str | Path]) -> None:
 def is_server(pid: int, resource: str, data: Path) -> bool:
     """Return True for a live process in the resource's scope, or PostgreSQL's in its directory.
 
-    A server that an administrator or an earlier release has started has no scope.
+    A server may have no scope, as when an administrator has started it.
     """
     process = Path(f"/proc/{pid}")
     try:

@@ -42,7 +42,7 @@ def list_possible_successors(
     emptied = {name for name, each in held.items() if each != record.system_id}
     offline = view.members.keys() - view.online
     is_majority = 2 * len(emptied | offline) > len(view.members)
-    if view.has_commit_fence and emptied and is_majority and not record.is_new:
+    if emptied and is_majority and not record.is_new:
         return offline & silent
     return set()
 

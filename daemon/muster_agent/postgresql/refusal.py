@@ -9,7 +9,6 @@ from contextlib import suppress
 from pathlib import Path
 
 from muster_agent.postgresql import configuration, processes, rules, scores, storage
-from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.pacemaker import REFUSED, View
 from muster_agent.postgresql.programs import StepError, log
 from muster_agent.postgresql.rules import Record
@@ -64,11 +63,8 @@ def adopt(server: Server, view: View, record: Record) -> bool:
 
 def end_if_deposed(server: Server, view: View) -> None:
     """Kill a primary that has returned after its fence, and raise StepError."""
-    is_exposed = view.has_commit_fence or server.markers.read_memo(Memo.FENCEABLE)
-    if (record := view.record) is None or not is_exposed:
+    if (record := view.record) is None:
         return
-    with suppress(OSError):
-        server.markers.write_memo(Memo.FENCEABLE, "true")
     if record.primary == server.node:
         is_deposed = bool(server.pacemaker.list_refusing(view, record))
     else:

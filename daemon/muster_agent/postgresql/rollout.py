@@ -21,7 +21,7 @@ class Stage(StrEnum):
     REFUSED = "refused"  # it keeps its former settings
     DIFFERS = "differs"  # it needs a restart that no change has asked for
     UNHEARD = "unheard"  # it has not seen these settings yet
-    OLD = "old"  # it publishes no stage, as in 0.3.0
+    SILENT = "silent"  # it publishes no stage, as while its instance is stopped or starting
 
 
 class Step(Enum):
@@ -66,7 +66,7 @@ def next_step(seen: Situation) -> tuple[Step, str]:
     for among, stage, step, why in (
         (others, Stage.REFUSED, Step.HOLD, "{} has refused them"),
         (others, Stage.RESTARTING, Step.QUEUE, "{} is restarting"),
-        (holders, Stage.OLD, Step.HOLD, "{} does not report its settings; it may run muster 0.3.0"),
+        (holders, Stage.SILENT, Step.HOLD, "{} does not report its settings"),
         (holders, Stage.UNHEARD, Step.QUEUE, "{} has not validated them yet"),
     ):
         for name in (name for name, each in among.items() if each is stage):

@@ -55,7 +55,7 @@ class Record:
         timeline: at most the primary's; 0 until the first promotion in this cluster.
         is_new: the database was created or restored here, and has acknowledged no commit since.
         archived: the highest timeline that the archive has or that is reserved, if not this one's.
-        is_fenceable: the primary may outlive its fence (ADR 94). A write by 0.5.0 clears this.
+        is_fenceable: the primary may outlive its fence (ADR 94).
     """
 
     system_id: str

@@ -17,7 +17,6 @@ from muster_common.aws.imds import Metadata
 
 _SERVICE = "secretsmanager"
 _TIMEOUT = 8.0  # seconds per call, including instance metadata and DNS
-_NEEDS_EC2 = 6  # the first edition that waits for the instance's tags, which may name a key
 _NOT_FOUND, _EXISTS = "ResourceNotFoundException", "ResourceExistsException"
 
 
@@ -29,7 +28,7 @@ class SecretError(Exception):
         self.refusal = refusal
 
 
-def read(name: str, edition: int = 1) -> dict[str, Any] | None:
+def read(name: str) -> dict[str, Any] | None:
     """Return the secret's value, or None if it is certain that there is none.
 
     A policy that names ARNs may deny reading a secret that does not exist, because it has no ARN.
@@ -44,18 +43,18 @@ def read(name: str, edition: int = 1) -> dict[str, Any] | None:
         if failed.refusal not in aws_errors.DENIED or name.startswith("arn:"):
             raise
     try:
-        _create(name, {}, edition)
+        _create(name, {})
     except SecretError as failed:
         return _get_uncreated(name, failed)
     return None
 
 
-def create(name: str, value: Mapping[str, Any], edition: int = 1) -> None:
+def create(name: str, value: Mapping[str, Any]) -> None:
     """Give the secret its first value; never replace another one. Raises SecretError."""
     uncreated = None
     if not name.startswith("arn:"):
         try:
-            _create(name, _version(value), edition)
+            _create(name, _version(value))
         except SecretError as failed:
             if failed.refusal not in {_EXISTS, *aws_errors.DENIED}:
                 raise
@@ -77,9 +76,9 @@ def update(name: str, value: Mapping[str, Any]) -> None:
     _call("PutSecretValue", name, {"SecretId": name, **_version(value)})
 
 
-def _create(name: str, version: Mapping[str, str], edition: int) -> None:
+def _create(name: str, version: Mapping[str, str]) -> None:
     """Create the secret with this instance's tags, and with the key that they name."""
-    own, plain = _read_instance_tags(edition), {"Name": name, **version}
+    own, plain = _read_instance_tags(), {"Name": name, **version}
     if key := own.get(new_secrets.KEY_TAG):
         plain["KmsKeyId"] = key
     tags = new_secrets.select_tags(own)
@@ -88,13 +87,13 @@ def _create(name: str, version: Mapping[str, str], edition: int) -> None:
     except SecretError as tagged:
         if not tags or tagged.refusal not in aws_errors.DENIED:
             raise
-        try:  # the policy of an earlier release lacks TagResource
+        try:  # the role may lack TagResource
             _call("CreateSecret", name, plain)
         except SecretError as failed:
             raise (tagged if failed.refusal in aws_errors.DENIED else failed) from None
 
 
-def _read_instance_tags(edition: int) -> dict[str, str]:
+def _read_instance_tags() -> dict[str, str]:
     metadata = Metadata()
     try:
         with Ec2(metadata, time.monotonic() + _TIMEOUT) as ec2:
@@ -102,10 +101,9 @@ def _read_instance_tags(edition: int) -> dict[str, str]:
     except OSError as failed:
         raise SecretError(f"cannot read instance metadata: {failed}") from None
     except Ec2Error as failed:
-        # Static discovery works without this call.
-        if failed.refusal in aws_errors.DENIED or edition < _NEEDS_EC2:
+        if failed.refusal in aws_errors.DENIED:  # static discovery works without this call
             return {}
-        raise SecretError(failed.sentence) from None
+        raise SecretError(failed.sentence) from None  # the tags may name a key
     tags = answer.iterfind("reservationSet/item/instancesSet/item/tagSet/item")
     return {each.findtext("key", ""): each.findtext("value", "") for each in tags}
 

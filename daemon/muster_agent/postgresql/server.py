@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from muster_agent.postgresql import prepared, processes, sessions
+from muster_agent.postgresql import processes, sessions
 from muster_agent.postgresql.markers import Markers
 from muster_agent.postgresql.programs import StepError, as_postgres, output
 from muster_agent.postgresql.rules import Position, Standby, parse_lsn
@@ -21,7 +21,7 @@ from muster_common.postgresql_options import Options
 if TYPE_CHECKING:
     from muster_agent.postgresql.pacemaker import Pacemaker
 
-RUN_ROOT, SOCKETS = Path(prepared.RUN_ROOT), Path(postgresql_options.SOCKETS)
+RUN_ROOT, SOCKETS = Path(postgresql_options.RUN_ROOT), Path(postgresql_options.SOCKETS)
 ROLE = postgresql_options.ROLE
 AUTHKEY = Path("/etc/pacemaker/authkey")  # the certificates derive from it
 PROGRAM_ROOT = Path("/")

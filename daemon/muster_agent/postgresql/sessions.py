@@ -75,7 +75,7 @@ def query(
         elif 'FATAL:  role "' in ran.stderr:
             routes = [each for each in routes if each[0] != login]
         elif "FATAL:  could not " in ran.stderr and LOCAL_OPTIONS not in login:
-            # A library that sessions preload. Not the first choice: 0.3.0's role is no superuser.
+            # A library that sessions preload. Not the first choice: it needs a superuser.
             routes.insert(0, (f"{login} options='{LOCAL_OPTIONS}'", database, kind))
     else:
         ran = refusals[0]

@@ -13,7 +13,7 @@ from muster_agent.postgresql import configuration, damage, selinux, trial
 from muster_agent.postgresql.programs import StepError, as_postgres, log, output
 from muster_agent.postgresql.server import Server
 from muster_common import atomic_files, postgresql_settings
-from muster_common.postgresql_options import Options
+from muster_common.postgresql_options import STARTED, Options
 from muster_common.postgresql_settings import Settings
 
 MEMORY = "settings.json"  # in the resource's directory
@@ -30,9 +30,8 @@ class Memory:
         options: the last valid options, as text. They stand in for invalid ones.
         good: the last settings with which the server has run; None before its first start.
         fingerprint: of the last options that it has seen.
-        has_changed: they have changed under this release, so restarts for them are wanted.
+        has_changed: they have changed since it first saw any, so restarts for them are wanted.
         limits: those that the settings have ever named. The others stay as the data has them.
-        edition: the cluster's, as last seen. Its defaults need no restart.
     """
 
     options: Mapping[str, str] = field(default_factory=dict)
@@ -40,7 +39,6 @@ class Memory:
     fingerprint: str = ""
     has_changed: bool = False
     limits: list[str] = field(default_factory=list)
-    edition: int = 1
 
     @classmethod
     def load(cls, directory: Path) -> "Memory":
@@ -106,10 +104,9 @@ def start(server: Server, *, reads_archive: bool, as_primary: bool = False) -> N
             memory.limits,
             reads_archive=reads_archive,
             is_primary=as_primary,
-            edition=memory.edition,
         )
         configuration.write_settings(server, given)
-        _write(server.run / "started.json", given)
+        _write(server.run / STARTED, given)
         try:
             with selinux.explained(server.program("pg_ctl"), server.data, server.options.port):
                 server.start(as_primary=as_primary)
@@ -168,11 +165,7 @@ def _confirm(
 
 def started_with(server: Server) -> Settings:
     """Return the configuration that the running server has started with."""
-    path = server.run / "started.json"
-    if not path.exists():  # 0.3.0 has started it, and has not written the file since
-        text = (server.run / "postgresql.conf").read_text("utf-8")
-        _write(path, postgresql_settings.of_file(text))
-    return _read(path)
+    return _read(server.run / STARTED)
 
 
 def is_below_limits(server: Server) -> bool:

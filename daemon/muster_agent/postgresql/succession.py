@@ -55,7 +55,7 @@ def renew(server: Server, view: View, archive: Archive) -> None:
 
 
 def _has_continued(server: Server, owner: Owner, own: timelines.History, catalog: Catalog) -> bool:
-    """Return True if this cluster has written the archive's end, unrecorded as under 0.5.0.
+    """Return True if this cluster has written the archive's end without becoming its owner.
 
     A clone and its original take the same numbers, and if that was idle even the same fork.
     """

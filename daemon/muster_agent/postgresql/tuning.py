@@ -116,7 +116,6 @@ class Tuning:
             options=dict(self._given),
             fingerprint=self._fingerprint,
             has_changed=memory.has_changed or has_changed,
-            edition=view.edition,
         )
 
     def _apply(
@@ -129,7 +128,6 @@ class Tuning:
             memory.limits,
             reads_archive=record.timeline == 0,
             is_primary=is_primary,
-            edition=memory.edition,
         )
         if has_changed := configuration.write_settings(server, effective):
             log(f"{server.resource}: reloading the settings")
@@ -307,7 +305,7 @@ class Tuning:
             # A restart for earlier settings takes a standby away all the same.
             is_relevant = fingerprint == self._fingerprint or stage == Stage.RESTARTING
             is_known = is_relevant and stage in set(Stage)
-            found[name] = Stage(stage) if is_known else Stage.UNHEARD if text else Stage.OLD
+            found[name] = Stage(stage) if is_known else Stage.UNHEARD if text else Stage.SILENT
         return found
 
     def _publish(

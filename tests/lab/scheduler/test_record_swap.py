@@ -24,7 +24,7 @@ def test_only_the_first_swap_of_a_record_succeeds(tmp_path, monkeypatch, suite):
     cluster.claim(first, None)
     with pytest.raises(StepError):
         cluster.swap(first, empty)
-    cluster.write(first)
+    cluster.amend(first, first)
     view, second = cluster.read(), replace(first, generation="bb")
     cluster.swap(second, view)
     with pytest.raises(StepError):

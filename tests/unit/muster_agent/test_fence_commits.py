@@ -32,7 +32,7 @@ HISTORY = """<lrm><lrm_resources><lrm_resource id="db">
 class Members:
     """Node 1 fences node 3. This is its runner and its channel."""
 
-    own_id, members, edition, expected = 1, frozenset({1, 2}), 6, "member"
+    own_id, members, mark, expected = 1, frozenset({1, 2}), "6", "member"
     ring, next_ring, maintenance = RING, RING, "off"
     last_result = None  # of the database on node 3
     own_status, sender, is_confirmed, tag, request = 0, 2, True, "", None
@@ -40,7 +40,8 @@ class Members:
     def __call__(self, argv, **_):
         if argv[0] != "cibadmin":
             return RunResult(self.own_status, "", "")
-        cib = build(spec(self.edition))
+        cib = build(spec())
+        cib.find(".//nvpair[@name='muster-edition']").set("value", self.mark)
         cib.find("configuration").append(XML(RECORD))
         cib.find(".//node").append(XML(f'<nvpair name="maintenance" value="{self.maintenance}"/>'))
         history = HISTORY.format(*self.last_result) if self.last_result else ""
@@ -97,7 +98,7 @@ def test_fence_ends_although_a_new_dc_has_marked_the_lost_node_as_down(members, 
         ({"members": {1}}, False),
         ({"expected": "down"}, False),
         ({"expected": "down", "last_result": ("stop", 0)}, False),
-        ({"edition": 5}, False),
+        ({"mark": "5"}, False),
         ({"maintenance": "on"}, False),
     ],
 )

@@ -105,11 +105,11 @@ def test_wal_is_dropped_once_the_backlog_exceeds_the_free_space(server, backlog,
     assert server.push("exit 1", backlog=backlog) == expected
 
 
-def test_primary_of_an_earlier_release_archives_and_an_unelected_one_does_not(server):
+def test_only_an_elected_server_archives(server):
     (server.folder / "elected").unlink()
     assert server.push("exit 0") == (1, False)
     assert server.push("exit 0", state="stopping") == (ENDS_ARCHIVER, False)
-    (server.folder / "promoted").touch()
+    (server.folder / "elected").touch()
     assert server.push("exit 0") == (0, True)
 
 

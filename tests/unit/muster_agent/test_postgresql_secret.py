@@ -109,9 +109,9 @@ def tag_node(region, tags):
     own.tags.update(tags)
 
 
-def provide(edition=6):
-    assert secret.read(NAME, edition) is None
-    secret.create(NAME, LOGIN, edition)
+def provide():
+    assert secret.read(NAME) is None
+    secret.create(NAME, LOGIN)
     assert secret.read(NAME) == LOGIN
 
 
@@ -128,7 +128,7 @@ async def test_secret_gets_the_owners_tags_and_never_another_key(region, admin):
     assert ({x["Key"]: x["Value"] for x in made["Tags"]}, made["KmsKeyId"]) == (wanted, key)
 
 
-async def test_role_of_an_earlier_release_creates_it_without_tags(region, admin):
+async def test_role_that_may_not_tag_creates_it_without_tags(region, admin):
     tag_node(region, company.TAGS)
     await to_thread(provide)
     assert not (await admin("describe_secret", SecretId=NAME)).get("Tags")
@@ -158,9 +158,15 @@ async def test_owners_empty_secret_is_filled_where_nodes_may_create_none(region,
         await to_thread(secret.create, NAME, {"password": "other"})
 
 
-async def test_only_edition_6_waits_while_the_key_is_unknown(region, admin):
+async def test_creation_waits_while_the_key_is_unknown(region, admin):
     region.faults.add(Fault("DescribeInstances", code="InvalidInstanceID.NotFound"))
     with pytest.raises(secret.SecretError, match="DescribeInstances"):
         await to_thread(provide)
     assert (await admin("list_secrets"))["SecretList"] == []
-    await to_thread(provide, 5)
+
+
+async def test_existing_secret_needs_no_ec2(region):
+    await to_thread(provide)
+    region.faults.add(Fault("DescribeInstances", code="InvalidInstanceID.NotFound"))
+    await to_thread(secret.update, NAME, changed := LOGIN | {"port": 5433})
+    assert await to_thread(secret.read, NAME) == changed

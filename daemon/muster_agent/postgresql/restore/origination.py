@@ -95,7 +95,7 @@ class Origination:
             self._inherit(view, contents)
             return self._restore(view, is_forced=is_forced)
         name = secret_name(server.options.secret_id, view.cluster, server.resource)
-        former = (secret.read(name, view.edition) or {}).get("system_identifier") if name else None
+        former = (secret.read(name) or {}).get("system_identifier") if name else None
         if (is_lost or former or contents) and not is_forced:
             evidence = f"the secret {name}" if former else "the archive" if contents else "the CIB"
             return report("waiting", messages.DATA_LOST, evidence)

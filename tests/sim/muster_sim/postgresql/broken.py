@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 from muster_agent.postgresql import election, prefix, rebuild, refusal, rules
 from muster_agent.postgresql.pacemaker import HOLDING, REPLICA
 from muster_agent.postgresql.server import Server
+from muster_common.records.snapshot import Snapshot
 from muster_sim.postgresql import cluster, life, records, world
 from muster_sim.postgresql.node import patched
 
@@ -22,8 +23,22 @@ class Defect:
             return next((verdict for verdict in verdicts if self.breaks in verdict.problem), None)
 
 
+class _AbsentKeeper(records.SimKeeper):
+    """Believes the CIB, and waits for nobody."""
+
+    def read(self):
+        self._query()
+        return Snapshot((), {}, 0, is_quorate=True)
+
+    def store(self, _revision):
+        pass
+
+    def announce(self):
+        pass
+
+
 def _wait_only_during_a_copy(job, _record):
-    """The turn in release 0.4.0, which another standby's failed copy ended."""
+    """A turn that another standby's failed copy ends."""
     pacemaker = job._pacemaker
     view = pacemaker.read()
     for name in (each for each in view.online if each != pacemaker.node):
@@ -34,7 +49,7 @@ def _wait_only_during_a_copy(job, _record):
 
 
 def _abandon_unseen_timeline(record, node, positions, *arguments, promoted=rules.promoted):
-    """The record in release 0.4.0, after a promotion whose timeline the candidate has not seen."""
+    """Begin a generation after a promotion whose timeline the candidate has not seen."""
     result = promoted(record, node, positions, *arguments)
     is_unseen = positions[node].timeline < record.timeline and record.primary not in positions
     return replace(result, generation=arguments[1]) if is_unseen else result
@@ -54,7 +69,7 @@ DEFECTS = (
     Defect(
         "no member keeps a copy of the record",
         world.LOST_COMMIT,
-        tuple((module, "SimKeeper", records.AbsentKeeper) for module in (cluster, records)),
+        tuple((module, "SimKeeper", _AbsentKeeper) for module in (cluster, records)),
     ),
     Defect(
         "the election needs a session",

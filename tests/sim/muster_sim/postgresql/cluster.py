@@ -24,7 +24,7 @@ from muster_sim.postgresql import commit_fence
 from muster_sim.postgresql.database import RUN
 from muster_sim.postgresql.files import at
 from muster_sim.postgresql.kernel import Group
-from muster_sim.postgresql.records import NAME, AbsentKeeper, SimKeeper, supervise
+from muster_sim.postgresql.records import NAME, SimKeeper, supervise
 from muster_sim.supervised.clock import Event
 
 _TOKEN = 3.0  # seconds until Corosync notices a loss; no message is delivered meanwhile
@@ -98,8 +98,7 @@ class SimView(View):
 class SimPacemaker(Pacemaker):
     @property
     def keeper(self):
-        node = getcurrent().node
-        return AbsentKeeper(node) if node.is_old else SimKeeper(node)
+        return SimKeeper(getcurrent().node)
 
     def _to_view(self, root, copies):
         return root if root.copies is copies else replace(root, copies=copies)
@@ -132,9 +131,9 @@ class SimPacemaker(Pacemaker):
 
     def _put(self, revision, expected):
         def modify(cib):
-            if expected not in {None, cib.text}:
+            if expected != cib.text:
                 raise StepError("cibadmin: No such device or address")
-            cib.merge(revision._replace(stamp="") if getcurrent().node.is_old else revision)
+            cib.merge(revision)
 
         self._change(f"{revision.entries[0].value} {revision.stamp}", modify)
 
@@ -290,9 +289,8 @@ class SimCluster:
             if seat.role == PROMOTED and not seat.pending and not seat.has_failed
         )
         promoting = frozenset(name for name, x in known.items() if x.pending == "promote")
-        edition = self.world.edition
         return SimView(
-            "postgres", members, cib.record, False, edition, cib.text, copies, promoted, promoting
+            "postgres", members, cib.record, False, cib.text, copies, promoted, promoting
         )
 
     def revert(self, older):

@@ -5,16 +5,12 @@ from functools import partial
 from muster_agent.postgresql import refusal
 from muster_agent.postgresql.programs import StepError
 from muster_common.model.fence_exchange import Request, digest
-from muster_common.pacemaker.commit_fence import EDITION
 from muster_sim.postgresql.kernel import Group
 
 
 def race(world, node, stop_seconds):
     """Return once EC2 would have stopped a lost node, or the members have cast it out."""
     kernel, cluster = world.kernel, world.cluster
-    if world.edition < EDITION:
-        kernel.sleep(stop_seconds)
-        return
     seat, pause = cluster.seats[node.name], 0.5
     stopped_at = kernel.now + stop_seconds * world.random.choice((1, 8, 8))
     while cluster.seats[node.name] is seat and kernel.now < stopped_at:
@@ -33,6 +29,8 @@ def ask(world, target):
     present = cluster.list_present()
 
     def answer(node):
+        if not world.is_migrated:  # each member reads the mark by itself
+            return
         try:
             refusal.confirm(node.create_server(), request)
         except (StepError, OSError) as declined:

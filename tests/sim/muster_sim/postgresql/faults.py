@@ -172,8 +172,8 @@ def move(world, node):
     world.kernel.later(world.random.choice((0.5, 1.5, 10, 10)), lambda: world.cluster.prefer(None))
 
 
-def upgrade(_world, node):
-    node.is_old = False
+def migrate(world, _node):
+    world.is_migrated = True
 
 
 def change_settings(world, _node):
@@ -224,17 +224,7 @@ def ambush(world, _node):
     choose = world.random.choice
     name = choose((*_ACTIONS, *_JOBS, "promote", "promote", "standby.lock"))
     left = world.random.randint(1, 12 if name == "standby.lock" else 7)
-    fault = choose(
-        (
-            None,
-            None,
-            cut_power,
-            kill_server,
-            fill_volume,
-            isolate,
-            *[pause] * 3 * (world.edition > 1),
-        )
-    )
+    fault = choose((None, None, cut_power, kill_server, fill_volume, isolate, *[pause] * 3))
     hits_other = fault is not None and world.random.random() < 0.3
 
     def observe(group):

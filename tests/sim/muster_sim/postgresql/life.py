@@ -3,29 +3,28 @@
 from dataclasses import replace
 
 from muster_agent.postgresql.pacemaker import OVERRIDE
-from muster_common.pacemaker.commit_fence import EDITION
 from muster_sim.postgresql import faults
 from muster_sim.postgresql.cluster import PROMOTED
 from muster_sim.postgresql.database import SIZE
 from muster_sim.postgresql.kernel import Group, ViolationError
 from muster_sim.postgresql.node import patched
 from muster_sim.postgresql.restores import restore_data
-from muster_sim.postgresql.reversions import REVERSIONS
+from muster_sim.postgresql.reversions import REVERSIONS, restore_unmigrated_configuration
 from muster_sim.postgresql.world import World
 from muster_sim.run import Verdict
 
 NO_PRIMARY = "no primary acknowledges commits"
 NO_STANDBY = "a standby does not vote"
 _PATIENCE = 500.0  # seconds of calm; the longest pause between two copies is 300
-_CLUSTERS = ((3, 1), (3, EDITION), (3, EDITION), (5, EDITION))  # size and edition, by seed
-_MIXED = 0.15  # the share of lives with members of 0.5.0, whose CIB must not go back
+_CLUSTERS = ((3, False), (3, True), (3, True), (5, True))  # size and `is_migrated`, by seed
+_UNMIGRATED = 0.15  # the share of low marks that never rise
 _WAITING = 60.0  # seconds without a primary after which an administrator looks at it
 
 
 def live(seed, *, transcript=False):
     """Run the seed's life."""
-    size, edition = _CLUSTERS[seed % len(_CLUSTERS)]
-    world = World(seed, transcript=transcript, size=size, edition=edition)
+    size, is_migrated = _CLUSTERS[seed % len(_CLUSTERS)]
+    world = World(seed, transcript=transcript, size=size, is_migrated=is_migrated)
     life = Life(world)
     world.kernel.later(0, life.run)
     problem = ""
@@ -58,28 +57,23 @@ class Life:
 
     def run(self):
         self._world.min_copies = self._random.choice((2, 2, 2, 1))
-        nodes = [*self._world.nodes.values()]
-        for node in nodes:
+        for node in self._world.nodes.values():
             node.clock_error = self._random.uniform(-1, 1)
-        if self._random.random() < _MIXED and self._world.edition < EDITION:
-            self._world.counts["lives with members of 0.5.0"] += 1
-            for node in self._random.sample(nodes, self._random.randint(1, 2)):
-                node.is_old = True
+        migrates = self._random.random() > _UNMIGRATED and not self._world.is_migrated
         self.found(waits=self._random.random() < 0.9)
-        self._disturb()
+        self._disturb([faults.migrate, restore_unmigrated_configuration] * migrates)
         self._calm_down()
         self.await_health()
         self.recovered_at = self._kernel.now
 
-    def _disturb(self):
+    def _disturb(self, migrations):
         """Each life draws from a few kinds of faults, so that these meet each other often."""
         world, random = self._world, self._random
         kinds = [*random.sample(faults.FAILOVERS, 2), *random.sample(faults.NUISANCES, 3)]
-        kinds += random.sample(faults.SURVIVALS, 2) if world.edition >= EDITION else []
+        kinds += random.sample(faults.SURVIVALS, 2)
         kinds += [faults.ambush] * random.randint(0, 3)
         plan = random.choices(kinds, k=random.randint(4, 12))
-        is_mixed = any(node.is_old for node in world.nodes.values())
-        added = [faults.upgrade] if is_mixed else random.choices(REVERSIONS, k=random.randint(1, 3))
+        added = random.choices(REVERSIONS, k=random.randint(1, 3)) + migrations
         for fault in added + [restore_data] * (random.random() < 0.4):
             plan.insert(random.randrange(len(plan)), fault)
         if world.commits and world.min_copies == 2 and random.random() < 0.25:

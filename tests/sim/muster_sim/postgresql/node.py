@@ -150,7 +150,6 @@ class SimNode:
         self.has_spare_segment = False  # of a full volume
         self.lag = 0.0  # seconds by which WAL arrives late
         self.copies, self.clock_error = SimCopies(), 0.0
-        self.is_old = False  # it treats the record as 0.5.0 does
         self.winning_cib = None  # it replaces the cluster's when this node joins
         for folder in ("/run", "/volume", "/usr/bin/postgres"):
             self.files.put(folder, FOLDER)

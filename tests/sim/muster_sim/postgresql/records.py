@@ -6,7 +6,6 @@ from muster_agent.postgresql.programs import log
 from muster_common.pacemaker.attributes import REPLICATION, REVISIONS
 from muster_common.patience import SUPERVISOR_TURN
 from muster_common.records.keeper import Keeper
-from muster_common.records.snapshot import Snapshot
 
 NAME = f"{REPLICATION}db"
 
@@ -51,23 +50,8 @@ class SimKeeper(Keeper):
         self._world.cluster.publish(REVISIONS, value)
 
 
-class AbsentKeeper(SimKeeper):
-    """On a member of 0.5.0, which believes the CIB and waits for nobody."""
-
-    def read(self):
-        self._query()
-        return Snapshot((), {}, 0, is_quorate=True)
-
-    def store(self, _revision):
-        pass
-
-    def announce(self):
-        pass
-
-
 def supervise(node):
     """Do what the supervisor's duty does."""
     while True:
         node.world.kernel.sleep(SUPERVISOR_TURN.seconds)
-        if not node.is_old:
-            SimKeeper(node).read()
+        SimKeeper(node).read()

@@ -55,6 +55,13 @@ def restore_configuration(world, node):
     push_old_configuration(world, node)
 
 
+def restore_unmigrated_configuration(world, _node):
+    """Lower the mark under the running servers too, until the migration has run again."""
+    push_old_configuration(world, None)
+    world.is_migrated = False
+    world.kernel.later(world.random.choice((1, 10, 60)), lambda: faults.migrate(world, None))
+
+
 def return_with_old_cib(world, node):
     """Have a node's CIB win when it joins again, as if it had made more changes alone."""
     node.winning_cib = world.cluster.cib.copy()

@@ -11,8 +11,8 @@ from muster_sim.postgresql.world import World
 class Scene:
     """`a` is the primary, and `b` and `c` vote. `scene["a"]` acts as that node from then on."""
 
-    def __init__(self, size=3, edition=1):
-        self.world = World(0, transcript=True, size=size, edition=edition)
+    def __init__(self, size=3, *, is_migrated=True):
+        self.world = World(0, transcript=True, size=size, is_migrated=is_migrated)
         self.kernel, self.cluster = self.world.kernel, self.world.cluster
         self.a, self.b, self.c, *_ = self.world.nodes.values()
         self.life, self._client = Life(self.world), None

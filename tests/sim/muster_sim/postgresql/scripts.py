@@ -64,7 +64,7 @@ def publish(scene, name, attribute, value):
 
 
 def change_record(scene, **changes):
-    scene["a"].pacemaker.write(replace(scene.record, **changes))
+    scene["a"].pacemaker.amend(replace(scene.record, **changes), scene.record)
 
 
 def change_view(scene, **changes):

@@ -18,14 +18,15 @@ NEEDLESS_COPY = "a node copies the database although it could follow"
 
 
 class World:
-    def __init__(self, seed, *, transcript=False, size=3, edition=1):
+    def __init__(self, seed, *, transcript=False, size=3, is_migrated=True):
         self.kernel, self.random, self.serials = Kernel(), random.Random(seed), count(1)
         self.transcript = [] if transcript else None
         self.settings, self.min_copies = (), 2
         self.copy_seconds = self.random.choice((1, 4, 10))
         capacity = int(SIZE * self.random.choice((1.6, 10)))
         self.nodes = {name: SimNode(self, name, capacity) for name in "abcde"[:size]}
-        self.edition, self.leader = edition, None  # the last server to open as the primary
+        self.is_migrated = is_migrated  # the CIB's mark allows the commit fence
+        self.leader = None  # the last server to open as the primary
         self.cluster = SimCluster(self)
         self.cut = set()  # pairs of names between which nothing passes
         self.gone = set()  # nodes that never boot again

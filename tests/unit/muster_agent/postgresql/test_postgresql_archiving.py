@@ -44,7 +44,6 @@ def test_primary_archives_from_its_election_to_its_last_segment(agents, folder):
     assert agents.act(b, "promote") == ocf.SUCCESS
     wait_for((folder / "00000002.history").exists)
     assert b.query("SELECT failed_count FROM pg_stat_archiver") == [["0"]]
-    b.markers.forbid_archiving()  # as if release 0.4.0 had promoted it
     [[last]] = b.query(
         "INSERT INTO public.t VALUES (1) RETURNING pg_walfile_name(pg_current_wal_lsn())"
     )

@@ -157,12 +157,12 @@ def test_open_standby_is_promoted_with_the_answer_of_a_closed_one(agents):
 @pytest.mark.long
 @pytest.mark.parametrize("left_over", ["", "{} 1 8", "{} 1 8 0123456789abcdef"])
 def test_peer_that_answers_no_question_is_unheard(agents, monkeypatch, left_over):
-    """Release 0.4.0 publishes nothing, and a job that has died leaves an outdated position."""
+    """A job that has died leaves no position, or an outdated one."""
     a, b, c = agents.a, agents.b, agents.c
     outrun_b(agents)
     agents.crash(a, c)
-    with monkeypatch.context() as former_release:
-        former_release.setattr(standby.Standby, "_stand_closed", lambda *_: "copying")
+    with monkeypatch.context() as silent:
+        silent.setattr(standby.Standby, "_stand_closed", lambda *_: "copying")
         agents.boot(c)
     wait_for(lambda: c.is_closed)
     Pacemaker("c", "c").publish(WAL_END, left_over.format(agents.record.system_id) or None)

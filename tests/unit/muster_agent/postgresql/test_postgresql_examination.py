@@ -234,7 +234,7 @@ def test_archive_that_began_after_a_promotion_is_restored(agents, monkeypatch, m
     members.stop(a)
     members.start(a, standby=True)
     a.query("SELECT pg_promote()", timeout=90)
-    a.pacemaker.write(replace(agents.record, timeline=2))
+    agents.set("record", replace(agents.record, timeline=2).dumps())
     if major in NEWER:
         newer_pgbackrest.use(monkeypatch)
     repository = add_archive(agents, monkeypatch)

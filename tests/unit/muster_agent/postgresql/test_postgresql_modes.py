@@ -28,7 +28,7 @@ EVERYWHERE = {Task.APPLY_SETTINGS, Task.KEEP_WAL}
         ("promoted changing tune.lock", Mode.RESTARTING_PRIMARY),
     ],
 )
-def test_files_of_release_0_4_0_give_one_state(node, monkeypatch, files, mode):
+def test_files_give_one_state(node, monkeypatch, files, mode):
     monkeypatch.setattr(Job, "is_running", property(lambda job: job.lock.exists()))
     for name in files.split():
         (node.run / name).write_text(str(node.runtime.monotonic()))

@@ -84,7 +84,7 @@ def provide(db, monkeypatch):
             return status, json.dumps(body).encode()
 
         monkeypatch.setattr(secret, "_post", post)
-        monkeypatch.setattr(secret, "_read_instance_tags", lambda _edition: {})
+        monkeypatch.setattr(secret, "_read_instance_tags", dict)
         primary.back_up(replace(db.server, options=replace(db.server.options, secret_id=secret_id)))
         return requests
 

@@ -62,7 +62,7 @@ def balance(node, monkeypatch):
         )
         monkeypatch.setattr(configuration, "write_replication", world.configure)
         monkeypatch.setattr(Pacemaker, "read", lambda _: world.read())
-        monkeypatch.setattr(Pacemaker, "write", lambda _, record: world.write(record))
+        monkeypatch.setattr(Pacemaker, "amend", lambda _, record, _old: world.write(record))
         monkeypatch.setattr(Pacemaker, "publish", lambda *said: setattr(world, "report", said[-1]))
         monkeypatch.setattr(Pacemaker, "set_score", lambda *_: None)
         monkeypatch.setattr(Server, "standbys", lambda *_: world.standbys)
@@ -116,7 +116,7 @@ def test_no_standby_counts_while_alter_system_overrides_the_setting(balance):
 
 
 def test_first_commit_waits_until_the_secret_knows_the_database(balance, monkeypatch):
-    def denied(_name, _edition):
+    def denied(_name):
         raise secret.SecretError("denied")
 
     monkeypatch.setattr(secret, "read", denied)
@@ -151,11 +151,7 @@ def test_secret_gets_the_identifier_that_keeps_a_new_cluster_from_starting_empty
     monkeypatch.setattr(secret, "read", lambda *_: stored)
     for verb in ("create", "update"):
         monkeypatch.setattr(
-            secret,
-            verb,
-            lambda _, value, *_edition, verb=verb: written.update(
-                {verb: value["system_identifier"]}
-            ),
+            secret, verb, lambda _, new, verb=verb: written.update({verb: new["system_identifier"]})
         )
     monkeypatch.setattr(Server, "query", lambda *_, **__: [])
     monkeypatch.setattr(application, "provide", lambda *_: None)

@@ -37,7 +37,7 @@ def section(monkeypatch):
 
 @pytest.mark.parametrize("verb", ["swap", "claim"])
 def test_only_the_first_of_two_writers_replaces_the_record(verb):
-    AGENT.write(FIRST)
+    AGENT.claim(FIRST, None)
     write, former = getattr(AGENT, verb), AGENT.read() if verb == "swap" else FIRST
     write(SECOND, former)
     with pytest.raises(StepError):
@@ -46,7 +46,7 @@ def test_only_the_first_of_two_writers_replaces_the_record(verb):
 
 
 def test_damaged_record_is_not_taken_for_a_new_cluster(section):
-    AGENT.write(FIRST)
+    AGENT.claim(FIRST, None)
     section[0][0].set("value", "{}")
     with pytest.raises(StepError):
         AGENT.read()

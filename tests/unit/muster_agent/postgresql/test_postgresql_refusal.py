@@ -24,9 +24,7 @@ WAITING = "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
 def _primary_is_outside_the_ring(agents, monkeypatch):
     agents.set("record", replace(agents.record, is_fenceable=True).dumps())
     agents.set("offline-a", "true")
-    monkeypatch.setattr(
-        Pacemaker, "read", lambda _: replace(agents.view(), edition=6, promoted={"a"})
-    )
+    monkeypatch.setattr(Pacemaker, "read", lambda _: replace(agents.view(), promoted={"a"}))
     monkeypatch.setattr(View, "read_majority", lambda *_: {"b", "c"})
     for each in (agents.b, agents.c):
         configuration.follow(each, agents.record)
@@ -96,8 +94,7 @@ def test_primary_without_quorum_stops_only_once_it_cannot_commit(agents):
         assert agents.a.is_running == bool(left)
 
 
-def test_asynchronous_default_makes_the_fence_wait_for_ec2(agents, monkeypatch):
-    monkeypatch.setattr(Pacemaker, "amend", lambda pacemaker, new, _: pacemaker.write(new))
+def test_asynchronous_default_makes_the_fence_wait_for_ec2(agents):
     for owner in ("SYSTEM", "ROLE app", "DATABASE postgres"):
         for value in ("local", "on"):
             agents.a.query(f"ALTER {owner} SET synchronous_commit = {value}")

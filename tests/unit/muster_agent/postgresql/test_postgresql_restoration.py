@@ -166,7 +166,6 @@ class SlowCib:
         control = {"Latest checkpoint's REDO WAL file": ""}
         for owner, name, stand_in in (
             (Pacemaker, "read", lambda _: View("c", {}, self.record)),
-            (Pacemaker, "write", lambda _, record: self._send(record, None)),
             (Pacemaker, "swap", lambda _, record, view: self._send(record, view.record)),
             (Server, "control", lambda _: control),
             (restoration, "_retire", lambda _: None),
@@ -182,7 +181,7 @@ class SlowCib:
             self._apply(*self.waiting.pop(0))
 
     def _apply(self, record, expected):
-        if matches := expected in {None, self.record}:
+        if matches := expected == self.record:
             self.record = record
         return matches
 

@@ -211,7 +211,7 @@ def recover(agents, rows):
 @pytest.mark.usefixtures("operator")
 def test_power_cut_before_the_commit_leaves_the_old_data(agents, monkeypatch):
     primary = agents.a
-    for step in ((demotion, "shut_down", 1), (Archive, "push_waiting", 1), (Pacemaker, "write", 2)):
+    for step in ((demotion, "shut_down", 1), (Archive, "push_waiting", 1), (Pacemaker, "swap", 2)):
         old, _ = cut_switch(agents, monkeypatch, primary, *step)
         primary = recover(agents, old)
     assert not any(agents.members.root.glob("?/replaced-*"))
@@ -228,8 +228,8 @@ def test_power_cut_after_the_commit_leaves_the_new_data(agents, monkeypatch):
 
 @pytest.mark.usefixtures("operator")
 def test_power_cut_that_reverts_the_commit_in_the_cib_leaves_the_old_data(agents, monkeypatch):
-    written, write = [], Pacemaker.write
-    monkeypatch.setattr(Pacemaker, "write", lambda *x: written.append(x[1]) or write(*x))
+    written, swap = [], Pacemaker.swap
+    monkeypatch.setattr(Pacemaker, "swap", lambda *x: written.append(x[1]) or swap(*x))
     old, _ = cut_switch(agents, monkeypatch, agents.a, startup, "start", 1)
     reserved, committed = written
     agents.set("record", reserved.dumps())

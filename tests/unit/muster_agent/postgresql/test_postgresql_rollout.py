@@ -42,7 +42,7 @@ def test_member_queues_while_the_primary_changes_its_voters(node, voters):
 
 def test_nobody_goes_beside_a_restart_a_refusal_or_a_member_that_has_not_validated():
     for node, other in product("abc", repeat=2):
-        for stage in (Stage.RESTARTING, Stage.REFUSED, Stage.OLD, Stage.UNHEARD):
+        for stage in (Stage.RESTARTING, Stage.REFUSED, Stage.SILENT, Stage.UNHEARD):
             stages = dict.fromkeys("abc", CURRENT) | {node: PENDING, other: stage}
             if node != other:
                 assert step(node, stages, may_pause=True)[0] in {Step.QUEUE, Step.HOLD}

@@ -1,17 +1,29 @@
 """Settings, roles and extensions on a real server, which listens on a Unix socket only."""
 
-from dataclasses import replace
+import json
+from dataclasses import asdict, replace
 
 import pytest
 
 import postgresql_servers
-from muster_agent.postgresql import application, configuration, preview, startup, trial
+from muster_agent.postgresql import (
+    application,
+    configuration,
+    preview,
+    primary,
+    secret,
+    startup,
+    trial,
+)
 from muster_agent.postgresql.__main__ import usable_options
 from muster_agent.postgresql.pacemaker import Member, Pacemaker, View
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rollout import Stage
+from muster_agent.postgresql.rules import Record
 from muster_agent.postgresql.server import ROLE
 from muster_agent.postgresql.tuning import Tuning
+from muster_common.host.paths import Paths
+from muster_helper.migration import postgresql as migration
 
 
 @pytest.fixture(scope="module")
@@ -82,11 +94,12 @@ def test_owner_manages_its_own_roles_and_gets_extensions(members, monkeypatch):
         commands = ("-c", "SET synchronous_commit = local", "-c", sql)
         return members.run(server.program("psql"), "-XAtq", target, *commands).strip()
 
-    application.provide(server, View("c", {}, None, edition=3), "app", database)
+    application.create_owner(server, "app")
+    application.provide(server, View("c", {}, None), "app", database)
     assert as_app("SELECT to_regclass('public.pg_buffercache')", r"it\'s a=b") == "pg_buffercache"
     with pytest.raises(StepError):
         as_app("SELECT muster.create_role('reader', 'secret')")
-    application.provide(server, View("c", {}, None, edition=4), "app", database)
+    application.provide(having(server, create_roles=True), View("c", {}, None), "app", database)
     assert notes == [None, None]
     as_app("SELECT muster.create_role('reader', 'secret'), muster.create_role('Group')")
     as_app("""GRANT "Group" TO reader; SELECT muster.set_password('reader', 'it''s')""")
@@ -104,6 +117,50 @@ def test_owner_manages_its_own_roles_and_gets_extensions(members, monkeypatch):
     application.provide(having(server, create_roles=False), View("c", {}, None), "app", database)
     with pytest.raises(StepError, match="permission denied"):
         as_app("SELECT muster.create_role('reader')")
+
+
+def may_create_roles(server, owner):
+    """By the attribute, or by the function."""
+    [[answer]] = server.query(f"""SELECT rolcreaterole OR coalesce(has_function_privilege(oid,
+        to_regprocedure('muster.create_role(name, text)'), 'EXECUTE'), false)
+        FROM pg_roles WHERE rolname = '{owner}'""")
+    return answer == "t"
+
+
+def log_in(server, monkeypatch, owner, create_roles=None):
+    monkeypatch.setattr(Pacemaker, "note", lambda *_: None)
+    monkeypatch.setattr(secret, "read", lambda _: {"username": owner, "dbname": "postgres"})
+    monkeypatch.setattr(secret, "update", lambda *_: None)
+    server = having(server, create_roles=create_roles)
+    primary.provide_login(server, View("c", {}, None), Record("7", "aa"))
+    return may_create_roles(server, owner)
+
+
+@pytest.mark.parametrize("option", [None, False, True])
+@pytest.mark.parametrize("exists", [False, True])
+def test_by_default_only_a_new_owner_gets_the_right(members, monkeypatch, exists, option):
+    owner = f"Owner {exists} {option}"
+    if exists:
+        members.a.query(f'CREATE ROLE "{owner}"')
+    expected = not exists if option is None else option
+    assert log_in(members.a, monkeypatch, owner, option) == expected
+
+
+def test_without_the_option_the_owner_keeps_what_it_has(members, monkeypatch):
+    options = (None, None, False, None, True, None)
+    rights = [log_in(members.a, monkeypatch, "keeper", each) for each in options]
+    assert rights == [True, True, False, False, True, True]
+    members.a.query("""ALTER ROLE keeper NOCREATEROLE;
+        REVOKE ALL ON ALL FUNCTIONS IN SCHEMA muster FROM keeper""")
+    assert [log_in(members.a, monkeypatch, "keeper", x) for x in (None, True)] == [False, True]
+
+
+def test_interrupted_creation_leaves_no_owner_without_the_right(members, monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setattr(application, "_GRANT", "SELECT pg_terminate_backend(pg_backend_pid());")
+        with pytest.raises(StepError, match="terminating"):
+            log_in(members.a, patch, "late")
+    assert log_in(members.a, monkeypatch, "late")
 
 
 @pytest.mark.long
@@ -130,6 +187,13 @@ def test_invalid_option_gives_way_to_the_last_valid_one(tmp_path):
     assert (invalid.option, is_guessed) == ("clients", False)
 
 
+def test_memory_with_an_unknown_field_loads_whole(tmp_path):
+    known = {"options": {"port": "5433"}, "good": {"work_mem": "5MB"}, "fingerprint": "ab"}
+    known |= {"has_changed": True, "limits": ["max_connections"]}
+    (tmp_path / startup.MEMORY).write_text(json.dumps(known | {"edition": 4}))
+    assert asdict(startup.Memory.load(tmp_path)) == known
+
+
 @pytest.mark.long
 def test_upgrade_restarts_nothing_and_the_next_change_does(members, monkeypatch):
     server, stages, turns = having(members.a, settings={"max_connections": "6"}), [], []
@@ -139,6 +203,8 @@ def test_upgrade_restarts_nothing_and_the_next_change_does(members, monkeypatch)
     for path in (server.run / "started.json", server.directory / startup.MEMORY):
         path.unlink()  # as 0.3.0 leaves a primary that runs with more than its settings say
     (server.run / "promoted").touch()
+    monkeypatch.setattr(migration, "RUN_ROOT", str(server.run.parent))
+    migration.migrate(Paths())
     view = View("c", {"a": Member("1", True, True, {})}, members.record)
     monkeypatch.setattr(Pacemaker, "read", lambda _: view)
     monkeypatch.setattr(Pacemaker, "note", lambda *_: None)

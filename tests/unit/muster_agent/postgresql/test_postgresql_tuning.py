@@ -97,15 +97,9 @@ def test_limit_is_lowered_on_the_primary_first_and_a_failure_ends_the_rollout(ro
     assert run(mixed, until=[Stage.CURRENT] * 3) == ""
 
 
-def test_keepalives_come_with_edition_5_and_need_no_restart(roll, monkeypatch):
+def test_keepalives_are_a_default_and_change_without_a_restart(roll):
     run, servers = roll
     idle = "SELECT reset_val FROM pg_settings WHERE name = 'tcp_keepalives_idle'"
-    read = Pacemaker.read
-    for edition, own, expected in (
-        (4, {}, "0"),
-        (5, {}, "60"),
-        (5, {"tcp_keepalives_idle": "7"}, "7"),
-    ):
-        monkeypatch.setattr(Pacemaker, "read", lambda p, e=edition: replace(read(p), edition=e))
+    for own, expected in (({}, "60"), ({"tcp_keepalives_idle": "7"}, "7")):
         assert run(FIRST | own, until=[Stage.CURRENT] * 3) == ""
         postgresql_servers.wait_for(lambda e=expected: all(s.query(idle) == [[e]] for s in servers))

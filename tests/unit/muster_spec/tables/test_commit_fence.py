@@ -51,7 +51,6 @@ def with_history(resource, *results):
         ({"fencing": {"options": {"wait_for_stop": False}}}, ""),
         ({"fencing": {"options": {"wait_for_stop": True}}}, "wait_for_stop"),
         ({"fencing": {"agent": "fence_scsi"}}, "another agent"),
-        ({"edition": 5}, "edition"),
         ({"size": 2}, "three"),
         ({"resource": [], "address": [IP]}, "has no"),
         ({"resource": [DB | {"options": {"min_copies": 1}}]}, "min_copies"),
@@ -68,6 +67,14 @@ def test_spec_and_cluster_have_the_same_obstacles(tables, obstacle):
     found = commits.obstacles(wanted := spec(**tables))
     assert [obstacle in each for each in found] == [True] * bool(obstacle)
     assert commit_fence.obstacles(build(wanted)) == found
+
+
+def test_fence_waits_for_ec2_while_the_mark_is_low():
+    cib, unmigrated = build(spec()), ("the cluster's configuration is not migrated yet",)
+    mark = cib.find(".//nvpair[@name='muster-edition']")
+    for value, found in (("5", unmigrated), ("6", ()), ("", unmigrated), ("7", ())):
+        mark.set("value", value)
+        assert commit_fence.obstacles(cib) == found
 
 
 @pytest.mark.parametrize(
