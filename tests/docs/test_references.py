@@ -163,7 +163,7 @@ def test_each_check_finds_a_mistake(check, text):
     assert len(list(check(text, ROOT / "README.md"))) == 1
 
 
-# What the last release's package names in messages, units, manual pages, schemas and generated files.
+# What the last release names in messages, units, manual pages, schemas and generated files.
 RELEASED = """
 auto-scaling.md automatic-recovery.md aws.md cli.md clients.md configuration.md image.md journal.md
 messages.md monitoring.md operations.md#other-programs operations.md#remote-nodes postgresql.md
