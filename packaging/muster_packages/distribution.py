@@ -19,7 +19,7 @@ class Distribution:
         needs: the rpm requirements for the interpreter and its libraries.
         units: systemd's unit directory for packages.
         certificates: the system's CA bundle.
-        scripts: the directories in which users' scripts find `muster.client`.
+        scripts: the directory in which users' scripts find `muster.client`.
         zsh: zsh's completion directory.
         stand_ins: replacements for modules that the distribution lacks, under packaging/.
         files: additional files, as (path under packaging/, installed path).
@@ -30,7 +30,7 @@ class Distribution:
     python_version: str
     units: str
     certificates: str
-    scripts: tuple[str, ...]
+    scripts: str
     zsh: str
     suite: str = ""
     needs: tuple[str, ...] = ()
@@ -47,7 +47,7 @@ DEBIAN_12 = Distribution(
     python_version="3.11",
     units="/lib/systemd/system",
     certificates="/etc/ssl/certs/ca-certificates.crt",
-    scripts=("/usr/lib/python3/dist-packages",),
+    scripts="/usr/lib/python3/dist-packages",
     zsh="/usr/share/zsh/vendor-completions/_muster",
     files=(
         ("deb/lintian-overrides", "/usr/share/lintian/overrides/muster"),
@@ -68,8 +68,7 @@ RHEL_8 = Distribution(
     units="/usr/lib/systemd/system",
     # Every release has this one (update-ca-trust(8)); RHEL 10 began to drop the links to it.
     certificates="/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
-    # 3.11 too: scripts written for release 0.1.0 use it.
-    scripts=("/usr/lib/python3.12/site-packages", "/usr/lib/python3.11/site-packages"),
+    scripts="/usr/lib/python3.12/site-packages",
     zsh="/usr/share/zsh/site-functions/_muster",
     stand_ins=("rpm/systemd",),
     files=(
@@ -83,7 +82,6 @@ RHEL_10 = replace(
     RHEL_8,
     name="el10",
     needs=("/usr/bin/python3.12", "python3-pyyaml", "python3-systemd"),
-    scripts=("/usr/lib/python3.12/site-packages",),
     stand_ins=(),
     files=(_PRESET, ("sos_plugin.py", f"/usr/lib/python3.12/site-packages/{_SOS}")),
 )

@@ -168,11 +168,10 @@ def stage(checkout: Checkout, target: Path, wanted: Target) -> None:
     _units(checkout.root / "units", _at(target, distribution.units), target)
     _documents(checkout.root, _at(target, DOCUMENTS))
     _for_shells(checkout.root / "packaging", target, distribution)
-    for folder in distribution.scripts:
-        scripts = _at(target, folder)
-        scripts.mkdir(parents=True)
-        for package in ("muster", "muster_api", "muster_common"):
-            (scripts / package).symlink_to(f"{APPLICATION}/{package}")
+    scripts = _at(target, distribution.scripts)
+    scripts.mkdir(parents=True)
+    for package in ("muster", "muster_api", "muster_common"):
+        (scripts / package).symlink_to(f"{APPLICATION}/{package}")
     (_at(target, DOCUMENTS) / "copyright").write_text(
         notices.text(_at(target, LIBRARIES)), encoding="utf-8"
     )

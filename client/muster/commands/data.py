@@ -68,8 +68,6 @@ def configure(parser: argparse.ArgumentParser) -> None:
         if name == "cleanup":
             add("--replaced", action="store_true", help="delete the replaced data instead")
             add("--only", action="append", metavar="ID", help="with --replaced; can be repeated")
-        if name in {"list", "cleanup"}:  # abbreviations that --replaced would make ambiguous
-            add("--r", "--re", dest="region", default=argparse.SUPPRESS, help=argparse.SUPPRESS)
         if name in {"restore", "undo"}:
             add(ACCEPT_IMPERFECT, action="store_true", help="use a copy that fails the examination")
         add("--json", action="store_true", help="print JSON")

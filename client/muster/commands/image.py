@@ -91,8 +91,6 @@ def _blueprint(step: argparse.ArgumentParser) -> None:
     for option, text in (("--package", "a further package"), ("--service", "a unit to disable")):
         step.add_argument(option, action="append", default=[], metavar="NAME", help=text)
     step.add_argument("--postgresql", action="store_true", help="add it, with its SELinux rules")
-    # An abbreviation that 0.5.0 accepted.
-    step.add_argument("--p", dest="package", action="append", help=argparse.SUPPRESS)
     step.add_argument("--no-ssm-agent", action="store_true", help="omit Systems Manager's agent")
     step.add_argument(
         "--output",

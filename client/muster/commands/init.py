@@ -45,28 +45,13 @@ _PLACEHOLDERS = Network(
 )
 
 
-class _Suggestions(tuple[str, ...]):
-    """The choices of 0.3.0, for programs that read the parser. They exclude no other unit."""
-
-    __slots__ = ()
-
-    def __contains__(self, _value: object) -> bool:
-        return True
-
-
 def configure(parser: argparse.ArgumentParser) -> None:
     """Declare the options."""
     parser.epilog = EXAMPLE
     parser.usage = "%(prog)s UNIT|postgresql [FOLDER] [options]"
     add = parser.add_argument
     # Only the usage shows these two, so that the help fits a screen.
-    add(
-        "service",
-        type=service_options.unit,
-        choices=_Suggestions(("nginx", "postgresql")),
-        metavar="SERVICE",
-        help=argparse.SUPPRESS,
-    )
+    add("service", type=service_options.unit, metavar="SERVICE", help=argparse.SUPPRESS)
     add("folder", nargs="?", type=Path, metavar="FOLDER", help=argparse.SUPPRESS)
     add("--name", type=_matching(_NAME, "web"), help="of the cluster (default: the folder's)")
     service_options.declare(parser)
@@ -99,10 +84,6 @@ def configure(parser: argparse.ArgumentParser) -> None:
     add("--region", type=region, metavar="NAME", help="default: the AWS CLI's")
     account_options.add_tags(parser)
     add("--kms-key", type=account_options.kms_key, metavar="ARN", help="encrypts all of its data")
-    # Abbreviations that 0.3.0 accepted, and that later options would make ambiguous.
-    hidden = argparse.SUPPRESS
-    add(*("--package"[:end] for end in range(3, 9)), dest="package", type=Path, help=hidden)
-    add("--s", "--su", dest="subnets", type=_ids("subnet"), action="extend", help=hidden)
     parser._optionals.title = None  # the screen has no room for this heading
 
 

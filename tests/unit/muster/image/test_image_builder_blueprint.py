@@ -105,7 +105,7 @@ def test_image_gets_no_firewall_that_would_block_the_service(context, tmp_path):
         ("--postgresql --distro=rhel-8.10", "16.*", ["16"]),
         ("--postgresql", "16.*", ["16"]),
         ("--postgresql --distro=rhel-10.0", "16.*", []),
-        ("--p postgresql-server", "*", []),
+        ("--package postgresql-server", "*", []),
     ],
 )
 def test_postgresql_gets_its_programs_and_selinux_rules(words, version, streams, context, tmp_path):

@@ -1,6 +1,5 @@
 """`muster init`. tests/terraform gives its folders to OpenTofu and Packer."""
 
-import argparse
 import asyncio
 import io
 import json
@@ -193,12 +192,6 @@ async def test_a_low_vcpu_quota_is_noted_with_the_value_to_request(region, limit
     words = ["init", "nginx", "--vpc=default"]
     assert await asyncio.to_thread(cli.main, words, Context(out=out)) == 0
     assert out.getvalue().partition("--desired-value ")[2].partition("\n")[0] == wanted
-
-
-def test_abbreviations_of_the_last_release_still_work():
-    command.configure(parser := argparse.ArgumentParser())
-    options = parser.parse_args(["nginx", "--pack", "m.deb", "--su", "subnet-1", "--s", "subnet-2"])
-    assert (options.package.name, options.subnets) == ("m.deb", ["subnet-1", "subnet-2"])
 
 
 @pytest.mark.parametrize(
