@@ -69,7 +69,7 @@ def cancel_everywhere(site: Site, store: str) -> bool:
     members, cancelled = _read_members(site), set()
     marked = texts(members, "restoring")
     # A restore beside the service has no mark, nor has any while a resource has failed.
-    for node in dict.fromkeys([*marked, *texts(members, "online")] or [""]):
+    for node in dict.fromkeys([*marked, *texts(members, "online")]):
         try:
             decision = text(site.run(ANY_KIND, "cancel", {"store": store}, node), "decision")
         except ClientError as error:
@@ -94,9 +94,7 @@ def cancel_everywhere(site: Site, store: str) -> bool:
 
 
 def _read_members(site: Site) -> Document:
-    with suppress(ClientError):  # an older release lacks the step
-        return site.run(ANY_KIND, "members", {})
-    return {}
+    return site.run(ANY_KIND, "members", {})
 
 
 def describe(store: str) -> str:

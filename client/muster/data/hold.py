@@ -48,7 +48,6 @@ def outrank_absent_members() -> None:
     """Keep a returning member from reverting the next change of the CIB. Raises ClientError.
 
     Pacemaker takes the CIB with the most changes, which may be that of a node that ran alone.
-    The members would repair a volume switch, but one of 0.5.0 may mount the old volume first.
     """
     tools = pacemaker()
     cluster = cluster_state.read(tools.status())

@@ -36,8 +36,8 @@ def run_step(kind: str, step: str, arguments: Document, say: Say) -> Document:
     if kind not in MODULES or step not in load(kind).STEPS:
         raise ClientError(
             f"this node does not know the step {step!r} of {kind!r}",
-            why="it has an older release of muster than the workstation",
-            fix="upgrade the nodes (docs/upgrading.md)",
+            why="its version of muster differs from the workstation's",
+            fix="install the same version on both (docs/upgrading.md)",
         )
     return load(kind).STEPS[step](arguments, say)
 

@@ -93,7 +93,7 @@ class Observation:
 class Report(list[str]):
     """The lines of a restore's result, with what was observed."""
 
-    def __init__(self, lines: Iterable[str], observation: Observation | None) -> None:
+    def __init__(self, lines: Iterable[str], observation: Observation) -> None:
         super().__init__(lines)
         self.observation = observation
 

@@ -178,7 +178,7 @@ def _plan_switch(
     ]
     if not primary:
         summary.append("There is no primary, so `undo` will lack any unarchived commits.")
-    elif flag(listed, "examines"):
+    else:
         summary.append(_describe_room_for_undo(site, store, listed, moment))
     return Change(summary, loss, partial(_perform_switch, site, store, primary, target, moment))
 
@@ -197,18 +197,18 @@ def _describe_room_for_undo(site: Site, store: DataStore, listed: Document, mome
 def _perform_switch(
     site: Site, store: DataStore, node: str, target: Document, moment: float
 ) -> Sequence[str]:
-    if flag(_run(site, store, "locate", node), "examines"):
-        prepared, outcome = _prepare_and_switch(site, store, node, target)
-    else:
-        site.say("that node's release can neither examine nor cancel a restore")
-        prepared = outcome = _run(site, store, "restore", node, **_for_earlier_release(target))
+    prepared, outcome = _prepare_and_switch(site, store, node, target)
     report = describe_data(store.name, prepared, moment)
     if not flag(outcome, "is_archived"):
         report.append("  the archive lacks the restore so far; `muster status` shows why")
     report.append(f"  the way back: {site.format_command('undo', store.name)}")
     if not flag(outcome, "is_committing"):
         site.say("\n".join(report))
-        raise _describe_blocked(store.name, cancellation.format_status(site))
+        raise FailedError(
+            f"{store.name} was restored, but does not commit",
+            why="commits still wait for a standby's copy, or no node is the primary",
+            fix=cancellation.format_status(site),
+        )
     return report
 
 
@@ -227,20 +227,8 @@ def _prepare_and_switch(
         raise
 
 
-def _describe_blocked(store: str, fix: str) -> FailedError:
-    why = "commits still wait for a standby's copy, or no node is the primary"
-    return FailedError(f"{store} was restored, but does not commit", why=why, fix=fix)
-
-
-def _for_earlier_release(target: Document) -> Document:
-    return {key: target[key] for key in ("point", "time")}
-
-
 def _perform_beside(site: Site, store: DataStore, target: Document, moment: float) -> Sequence[str]:
-    if flag(_run(site, store, "locate"), "examines"):
-        served = _run_cancellable(site, store, "beside", "", target)
-    else:
-        served = _run(site, store, "beside", **_for_earlier_release(target))
+    served = _run_cancellable(site, store, "beside", "", target)
     port, report = int(number(served, "port")), describe_data("it", served, moment)
     report.insert(0, f"a copy of {store.name} runs on {text(served, 'node')}, at 127.0.0.1:{port}")
     report += [
@@ -366,14 +354,6 @@ def _await_calm(preparation: cancellation.Preparation) -> None:
             return
 
 
-def _restore(arguments: Document, say: Say) -> Document:
-    """Run both steps for a client of 0.5.0."""
-    outcome = _switch({**arguments, **_prepare(arguments, say)}, say)
-    if not flag(outcome, "is_committing"):
-        raise _describe_blocked(text(arguments, "store"), "muster status")
-    return outcome
-
-
 def _prove(arguments: Document, say: Say) -> Document:
     with _building("proof", arguments, say) as preparation:
         return _follow_agent("prove", arguments, say, preparation.cancel_file)
@@ -407,6 +387,5 @@ STEPS: Mapping[str, Step] = {
     "prepare": _prepare,
     "switch": _switch,
     "prove": _prove,
-    "restore": _restore,
     "beside": _serve_beside,
 }

@@ -24,9 +24,6 @@ def parse_observation(reply: Document) -> Observation:
 
 def describe_data(subject: str, reply: Document, moment: float) -> Report:
     """Return what a restored database has. `moment` is the time that was asked for."""
-    if not part(reply, "backup"):
-        unexamined = "  not examined: that node has an earlier release (docs/upgrading.md)"
-        return Report([f"{subject} was restored to {format_time(moment)}", unexamined], None)
     seen = parse_observation(reply)
     held = "an imperfect copy" if seen.defects else "the data"
     commit = "the replay found no commit after the backup"

@@ -92,8 +92,8 @@ class WorkstationSite(_Terminal):
         if (reply := decode(ended.out)) is None:
             raise ClientError(
                 f"{job.instance_id} has not run the step {step}",
-                why="see above; a node needs a release with `muster data`",
-                fix="upgrade the nodes (docs/upgrading.md)",
+                why="see above",
+                fix="run `muster doctor` on that node",
             )
         if failure := part(reply, "error"):
             what, why, fix = (text(failure, key) for key in ("what", "why", "fix"))

@@ -32,6 +32,7 @@ class DiskCopy:
         work, point = self._work, self._snapshot.point
         try:
             accepts = work.request.accepts_imperfect
+            # A member that is not upgraded yet examines the copy only on request.
             reply = self._run("mount-beside", ebs.BESIDE, examines=True, accepts_imperfect=accepts)
         except KeyboardInterrupt:
             work.delete_created(self._detach)

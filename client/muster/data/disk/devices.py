@@ -84,10 +84,8 @@ def _examine(arguments: Document, folder: str) -> Document:
 
 
 def mount_beside(arguments: Document, say: Say) -> Document:
-    """Mount a copy. If the workstation asks for that, it first `examines` an unmounted one."""
+    """Mount a copy; one that is not mounted yet is examined first."""
     volume = text(arguments, "volume")
-    if not flag(arguments, "examines"):
-        return _mount_beside(arguments)
     with cancellation.preparing(text(arguments, "disk"), say, lambda: None):
         seen = {} if _list_mount_points(_await_device(volume)) else _examine(arguments, volume)
         return {**seen, **_mount_beside(arguments)}

@@ -100,7 +100,6 @@ def switch(arguments: Document, say: Say, *, starts: bool = True) -> Document:
     """Put a prepared volume into service; return the resources that have not started on it."""
     disk = text(arguments, "disk")
     with hold.restoring():
-        hold.outrank_absent_members()
         cluster, before = _read_cluster(), records.read_cib(pacemaker())
         switches = volume_switches.read(before, disk)
         pending = next((x for x in switches if x.id == text(arguments, "id") and not x.new), None)
@@ -140,7 +139,7 @@ def _secure(done: VolumeSwitch, say: Say) -> None:
 
 
 def switch_stopped(arguments: Document, say: Say) -> Document:
-    """As `switch`, and disable the services. An older release would ignore an argument."""
+    """As `switch`, and disable the services."""
     return switch(arguments, say, starts=False)
 
 

@@ -182,10 +182,10 @@ def test_flush_puts_cached_writes_on_the_volume(member, volume):
 def test_copy_without_the_stores_files_has_to_be_accepted(member, volume, step):
     volume.answer("""echo '{"objections": [{"what": "empty"}]}'""")
     with pytest.raises(FailedError):
-        member.step(step, volume=NEW, examines=True)
+        member.step(step, volume=NEW)
     assert volume.points == []
     assert member.step("prove", volume=NEW)["defects"] == ["empty"]
-    accepted = member.step(step, volume=NEW, examines=True, accepts_imperfect=True)
+    accepted = member.step(step, volume=NEW, accepts_imperfect=True)
     assert accepted["defects"] == ["empty"]
 
 
@@ -193,5 +193,5 @@ def test_copy_without_the_stores_files_has_to_be_accepted(member, volume, step):
 def test_file_system_that_does_not_mount_cannot_be_accepted(member, volume, step):
     shell("debugfs", "-w", "-R", "clri <2>", volume.device)
     with pytest.raises(FailedError, match="does not mount"):
-        member.step(step, volume=NEW, examines=True, accepts_imperfect=True)
+        member.step(step, volume=NEW, accepts_imperfect=True)
     assert member.step("prove", volume=NEW)["defects"]

@@ -446,15 +446,6 @@ def test_replaced_volume_that_another_resource_has_is_left_to_that(world):
     assert volume_switches.read_volumes(world.live)["data"] != world.first
 
 
-@in_thread
-def test_cib_of_a_restore_outranks_that_of_an_absent_member(world):
-    world.restore()
-    assert world.live.get("admin_epoch") is None
-    world.online.remove("c")
-    world.undo()
-    assert world.live.get("admin_epoch") == "1"
-
-
 @pytest.mark.parametrize(
     ("target", "stays"), [("/var/lib/mysql", False), ("../../live", False), ("../other", True)]
 )
@@ -470,7 +461,7 @@ def test_copy_whose_links_are_followed_is_mounted_only_if_none_leaves_it(
     monkeypatch.setattr(devices, "_mount", lambda _, point, _option: mounted.append(point))
     monkeypatch.setattr(devices, "_unmount", lambda *_: mounted.clear())
     with nullcontext() if stays else pytest.raises(ClientError):
-        devices.mount_beside({"disk": "data", "volume": "vol-1"}, print)
+        devices._mount_beside({"disk": "data", "volume": "vol-1"})
     assert bool(mounted) is stays
 
 

@@ -145,16 +145,15 @@ def test_other_disks_and_their_restores_are_untouched(member):
     assert [each.id for each in volume_switches.read(member.live, "log")] == [pending]
 
 
-@pytest.mark.parametrize("step", ["switch", "withdraw"])
 @pytest.mark.parametrize(("has_quorum", "epoch"), [(True, "1"), (False, None)])
-def test_only_a_majority_outranks_the_cib_of_an_absent_member(member, step, has_quorum, epoch):
-    arguments = {"id": member.begin(), "new": NEW, "checked": ["a", "b"]}
+def test_only_a_majority_outranks_the_cib_of_an_absent_member(member, has_quorum, epoch):
+    pending = member.begin()
     member.show(offline=("c",), quorate=has_quorum)
     if has_quorum:
-        member.step(step, **arguments)
+        member.step("withdraw", id=pending)
     else:
         with pytest.raises(ClientError):
-            member.step(step, **arguments)
+            member.step("withdraw", id=pending)
     assert member.live.get("admin_epoch") == epoch
 
 

@@ -183,9 +183,3 @@ def test_interruption_between_the_steps_leaves_no_copy(db, data):
     db.before("step switch", interrupt)
     assert "cancelled" in data("restore", "--yes").errors
     assert (db.rows, db.incoming.folder.exists()) == ("present", False)
-
-
-def test_earlier_release_restores_in_one_step(db, data, monkeypatch):
-    monkeypatch.setitem(kind.STEPS, "locate", lambda *_: {"primary": "a"})
-    assert "not examined" in data("restore", "--yes", "--accept-imperfect").output
-    assert (db.rows, db.find("step restore")) == (BACKUP, ["step restore on a"])
