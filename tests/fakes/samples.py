@@ -81,6 +81,7 @@ def hello(number: int, phase: Phase = Phase.WAITING, uuid: str = "") -> Hello:
         roster_age=5.0,
         spec_digest=settings().digest,
         spec_keys=settings().keys,
+        spec_sources=settings().sources,
         uuid=uuid,
         facts=facts(number),
         online=(),

@@ -70,7 +70,7 @@ def noting_refusal(context: Context, operation: Document) -> Iterator[None]:
     try:
         yield
     except ClientError as refused:
-        with suppress(ClientError):  # an earlier musterd has no such route
+        with suppress(ClientError):  # the refusal matters more than its entry
             context.client.note_refusal(text(operation, "id"), refused.why or refused.what)
         raise
 

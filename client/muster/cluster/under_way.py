@@ -10,7 +10,7 @@ from muster_common.safety.activity import MARKED, Activities, Activity, Kind
 
 
 def reported(status: Document) -> Activities:
-    """Return the drills, applies and rolls in a status; an older musterd lists none."""
+    """Return the drills, applies and rolls in a status."""
     listed = (each for each in rows(status, "activities") if text(each, "kind") in MARKED)
     return tuple(Activity(Kind(text(each, "kind")), text(each, "node")) for each in listed)
 

@@ -44,10 +44,9 @@ def draw(document: Document, screen: Screen) -> list[str]:
     for name, value in part(document, "spec").items():
         if isinstance(value, dict):
             _table(lines, f"[{name}]", value, name, origins, meanings)
-        # musterd 0.1.0 reports the source of the whole list only.
         own = {key: source for key, source in origins.items() if key.startswith(f"{name}.")}
         for index, entry in enumerate(rows(part(document, "spec"), name)):
-            _table(lines, f"[[{name}]]", entry, f"{name}.{index}", own or origins, {})
+            _table(lines, f"[[{name}]]", entry, f"{name}.{index}", own, {})
     width = max((len(words) for words, origin in lines if origin), default=0)
     drawn = []
     for words, origin in lines:

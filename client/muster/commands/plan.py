@@ -108,7 +108,7 @@ def draw(document: Document, screen: Screen, apply: str = "sudo muster apply") -
     for command in commands:
         restart = "  (stops the whole cluster)" if flag(command, "restart") else ""
         lines.append(f"{screen.paint('run', STRONG)}     {text(command, 'command')}{restart}")
-    if commands and "effects" in document:  # musterd 0.1.0 makes no predictions
+    if commands:
         effects, unknown = rows(document, "effects"), text(document, "effects_unknown")
         lines += predictions.draw(effects, unknown, screen)
     if has_changes(document):

@@ -78,8 +78,8 @@ def run(options: argparse.Namespace, context: Context) -> int:
     if missed:
         context.complain(
             f"muster spec: these nodes have not taken the file yet: {', '.join(missed)}",
-            "  why: they are offline, or run an older musterd or none",
-            "  next: nothing; each takes it once it is online and upgraded",
+            "  why: they are offline, or their musterd is stopped",
+            "  next: nothing; each takes it once it is online and musterd runs",
         )
     if rows(plan, "commands"):
         context.say("  next: muster plan, then sudo muster apply on the conductor")

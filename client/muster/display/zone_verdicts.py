@@ -8,7 +8,7 @@ _VERDICTS = {"yes": "survives", "no": "does not survive"}
 
 
 def describe_host(verdict: Document | None) -> Iterator[str]:
-    """Yield the line on a failed host; none without a verdict, as from an older release."""
+    """Yield the line on a failed host; none without a verdict."""
     if verdict and text(verdict, "what"):
         fix = text(verdict, "fix")
         yield f"failed host: {text(verdict, 'what')}{f'; fix: {fix}' if fix else ''}"

@@ -39,7 +39,7 @@ def client(found: Document) -> str:
 
 
 def data(found: Document) -> str:
-    """Return what a plan or report does about the service's data; "" for one of release 0.3.0."""
+    """Return what a plan or report does about the service's data; "" for one without `data`."""
     proof = part(found, "data")
     if not proof or not text(found, "service"):
         return ""

@@ -32,7 +32,7 @@ POLL = 5.0  # seconds between polls of the cluster
 PATIENCE = 900.0  # seconds for a node to join, or to leave
 GRACE = 60.0  # seconds for a cluster to be healthy before anything begins
 MOST = 16  # members of a cluster
-# The roll goes on without its mark, which an older node cannot set.
+# The roll goes on even if the node cannot set its mark.
 _MARK, _UNMARK = (
     f"{PROGRAM} roll {word} >/dev/null 2>&1 || true; " for word in ("goes-on", "ends")
 )

@@ -50,5 +50,5 @@ def _ask(request: LogRequest) -> LogResponse:
 
 def _send(channel: Channel, request: LogRequest) -> bool:
     if request.node_id not in channel.members:
-        raise OSError("it is offline, or its muster-supervisor is stopped or of an earlier release")
+        raise OSError("it is offline, or its muster-supervisor is stopped")
     return channel.send(log_exchange.encode(request))

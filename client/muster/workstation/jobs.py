@@ -134,7 +134,7 @@ class Job:
     def _step(self, step: str, offset: int, data: str) -> str:
         found = self._await(self._send(step, offset, data))
         if found.get("ResponseCode") in ssm.NOT_FOUND:
-            raise _StepError("its muster is too old for this command; upgrade it")
+            raise _StepError("it lacks muster-operate; install muster there")
         if text(found, "Status") == "Failed":
             raise _StepError(ssm.errors_of(found) or "muster-operate has failed")
         if text(found, "Status") != "Success":

@@ -1,7 +1,7 @@
 """Why a cluster lacks a node: its group cannot launch one, or an instance cannot install muster.
 
 No node knows of either. These calls only add an explanation, so their errors are ignored: the
-policies of earlier releases do not allow them.
+caller's policy need not allow them.
 """
 
 import re

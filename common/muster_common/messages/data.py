@@ -157,7 +157,7 @@ STORE_SILENT = Message(
     "data-store-silent",
     "cannot tell whether {users} would find its data in {directory}",
     "{node} has the store mounted, and did not answer within {seconds} s",
-    "try again once `muster status` shows {node} healthy. If it runs an older release, upgrade it",
+    "try again once `muster status` shows {node} healthy",
 )
 PATH_OF_OTHER_CLUSTER = Message(
     "data-path-of-other-cluster",

@@ -100,8 +100,7 @@ MEMBERS_STILL_ARMED = Message(
     "watchdog-members-still-armed",
     "Pacemaker stops here, although the watchdog is still armed on {nodes}",
     "an armed member resets when Corosync no longer runs on a majority",
-    "run `sudo systemctl stop pacemaker` on each of them before you stop Corosync anywhere. If they"
-    " have an older release of muster, upgrade it",
+    "run `sudo systemctl stop pacemaker` on each of them before you stop Corosync anywhere",
     Severity.WARNING,
 )
 RECORD_AWAITS_MAJORITY = Message(

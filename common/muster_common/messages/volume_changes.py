@@ -37,8 +37,7 @@ VOLUME_RATE_EXCEEDED = Message(
 VOLUME_CHANGE_DENIED = Message(
     "volume-change-denied",
     "the nodes' role may not modify {volume}",
-    "the policies of muster 0.4.0 and earlier lack ec2:ModifyVolume and"
-    " ec2:DescribeVolumesModifications. {why}",
+    "it needs ec2:ModifyVolume and ec2:DescribeVolumesModifications. {why}",
     "give the role the output of `muster policy`, or run `tofu apply` with this release's module;"
     " or run `{command}` with your own credentials. Then apply again",
 )

@@ -32,10 +32,9 @@ def _await_digest(found: Snapshot, resource: str, wanted: str) -> None:
     host, late = found.host, []
     host.say(f"waiting for the agents of {resource}")
     for _ in polling.attempts(time.monotonic() + _PATIENCE, _POLL):
-        # An agent of 0.5.0 publishes nothing.
         read = live.Tools(host.run, _TIMEOUT).published(OPTIONS_READ + resource)
         monitored = _list_monitored(found.again(), resource)
-        if not (late := [node for node in monitored if read.get(node, "") not in {"", wanted}]):
+        if not (late := [node for node in monitored if read.get(node) != wanted]):
             return
     host.say(f"{resource} has not read its new options yet on {', '.join(late)}")
 

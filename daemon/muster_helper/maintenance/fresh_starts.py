@@ -163,7 +163,7 @@ def _require_safe(
     entries: Mapping[str, LedgerEntry],
     leaves: Iterable[Abandoned],
 ) -> None:
-    if reply is None:  # a node of 0.4.0 would not stop a fresh start either
+    if reply is None:  # the ledger alone then decides
         for each in query.starts:
             if (entry := entries.get(each.directory)) and entry.has_data and not entry.is_at(each):
                 refuse(_describe_silence(entry, query.node))

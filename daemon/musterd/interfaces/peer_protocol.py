@@ -101,7 +101,7 @@ class Hello:
     tokens: Many[Word] = ()  # names of the cluster tokens that it trusts, the issuing one first
     remotes: Many[WireMember] = ()  # the cluster's remote nodes; only members send them
     misses: Many[Word] = ()  # floating addresses it cannot reach, although their node responds
-    spec_sources: Word = ""  # `Settings.sources`; "" from a release that cannot share its spec
+    spec_sources: Word = ""  # `Settings.sources`
     disk_alarms: Many[DiskAlarm] = ()
     fence_causes: Many[FenceCause] = ()
     # starts whose record Pacemaker has lost: resource -> its node, and when it began

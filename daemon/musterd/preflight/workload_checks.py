@@ -38,7 +38,7 @@ def ports(seen: Observations) -> Iterator[Problem]:
                 (seen.own_name, peer.name, peer.there),
                 (peer.name, seen.own_name, peer.back),
             )
-            if port.number in tried  # a peer of release 0.1.0 does not try it
+            if port.number in tried  # a peer skips fragile ports, and may have another spec
         ]
         if not contacts:
             yield messages.PORT_NOT_PROBED(port=port.number, service=port.service)

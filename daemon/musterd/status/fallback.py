@@ -11,7 +11,7 @@ from musterd.state import fences
 from musterd.state.node_state import NodeState
 
 _OFF = {InstanceState.STOPPED, InstanceState.TERMINATED}
-_UNEXPLAINED = "it is about to arm, the spec is not applied, or the node has an older release"
+_UNEXPLAINED = "it is about to arm, or the spec is not applied"
 
 
 def findings(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:

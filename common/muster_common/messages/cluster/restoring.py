@@ -19,8 +19,7 @@ FILES_NOT_OFFERED = Message(
     "cluster-files-not-offered",
     "no member has sent its cluster files",
     "{why}",
-    "start another member, and musterd and pcsd on it. A member of release 0.3.0 sends none: then"
-    " copy the files from it by hand",
+    "start another member, and musterd and pcsd on it",
 )
 FILES_NOT_SHARED = Message(
     "cluster-files-not-shared",

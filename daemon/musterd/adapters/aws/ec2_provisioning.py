@@ -209,7 +209,7 @@ def build_volume_request(
     inherited = owner_tags.find_common(
         *([(tag["Key"], tag["Value"]) for tag in each.get("Tags", ())] for each in models)
     )
-    # Other volumes follow the account's default, as those of earlier releases did.
+    # Other volumes follow the account's default.
     encryption: dict[str, Any] = {"Encrypted": True} if wanted.format else {}
     keys = {each.get("KmsKeyId", "") for each in models}
     if len(keys) == 1 and (key := keys.pop()):

@@ -175,7 +175,7 @@ def _create_tagged(create: Callable[..., object], tags: list[dict[str, str]]) ->
     except ClientError as tagged:
         if not tags or error_code(tagged) not in DENIED:
             raise
-        try:  # the policy of an earlier release lacks TagResource
+        try:  # the role may lack TagResource
             create()
         except ClientError as error:
             raise (tagged if error_code(error) in DENIED else error) from None
@@ -265,7 +265,7 @@ def read_token_file(path: Path, *, group: str = GROUP) -> str:
     finally:
         os.close(descriptor)
     text = saved_text.decode(content[:_LARGEST])
-    if not saved_text.unwrapped(text).isascii():
+    if "\0" in text or not saved_text.unwrapped(text).isascii():
         raise SecretError(messages.TOKEN_FILE_NOT_ASCII(path=path))
     return text
 

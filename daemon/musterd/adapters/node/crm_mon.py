@@ -115,7 +115,7 @@ class CrmMonFile(Cluster):
         if now - self._current_at > VERIFIED_WITHIN:
             try:
                 self._current_at = max(self._current_at, self._verified.stat().st_mtime)
-            except OSError:  # the supervisor of release 0.3.0 has none
+            except OSError:  # no supervisor has verified a view here, as on a remote node
                 self._current_at = now
         return now - self._current_at > VERIFIED_WITHIN
 

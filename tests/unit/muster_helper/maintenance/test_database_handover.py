@@ -75,8 +75,8 @@ def test_unchanged_options_need_no_wait(hand_over):
     assert hand_over({"a": NEW}, options=OLD) == (0, [])
 
 
-def test_agent_of_an_earlier_release_is_not_awaited(hand_over):
-    assert hand_over({"a": NEW}, {})[0] == 1
+def test_agent_that_has_published_nothing_yet_is_awaited(hand_over):
+    assert hand_over({"a": NEW}, {"a": NEW, "b": NEW}, {})[0] == 2
 
 
 @pytest.mark.parametrize("b", ['active="false" managed="true"', 'active="true" managed="false"'])

@@ -45,10 +45,9 @@ def test_after_lasting_failures_only_the_same_spec_joins() -> None:
     assert inheritance.obstacle(failing(newcomer(spec_sources="commented"), 10)) == ()
 
 
-def test_older_conductor_gets_no_spec_request() -> None:
-    state = newcomer(**OTHER | {"spec_sources": ""})
+def test_trouble_ends_once_the_conductor_has_the_same_sources() -> None:
+    state = newcomer()
     assert inheritance.source(state) is None
-    assert codes(inheritance.obstacle(state)) == (JOINS_WITH_OTHER_SPEC.code,)
     assert inheritance.check(replace(state, troubles=FAILED)).troubles == {}
 
 

@@ -46,7 +46,7 @@ def test_a_blocked_replication_port_is_an_error_in_its_direction():
     ]
 
 
-def test_a_service_that_has_not_started_and_a_peer_of_0_1_0_are_no_error():
+def test_a_service_that_has_not_started_and_a_port_that_a_peer_skips_are_no_error():
     assert found(observed("pgsqlms", {5432: Contact.REFUSED}, {}), "ports") == []
 
 
