@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any
 
 from muster_check import embedded
-from muster_common import saved_text, toml_text, toml_writer
+from muster_common import saved_text, toml_writer
 from muster_common.errors import SettingsError
 from muster_common.messages.spec import NO_CLUSTER_NAME
 from muster_spec.spec import lines, loader
@@ -101,7 +101,7 @@ def _with_toml(
         syntax = found.locate(invalid.problem)
         syntax = replace(syntax, line=file.line(syntax.line))
         return replace(found, settings=None, findings=(*found.findings, syntax))
-    own = lines.of_toml(toml_text.repaired(saved_text.decode(file.content)))
+    own = lines.of_toml(saved_text.decode(file.content))
     moved = {key: number for key, line in own.items() if (number := file.line(line))}
     found = replace(found, lines={**found.lines, **moved})
     settings, problems = loader.examine(tags, [*below, (name, table)])

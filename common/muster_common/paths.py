@@ -7,6 +7,7 @@ TOKEN_FILE = "/etc/muster/token"  # noqa: S105 (the default of `[secret] path`)
 TIME_SCALE_FILE = "/etc/muster/time-scale"  # only on test clusters
 RECORD_FILE = "/var/lib/musterd/record.json"
 HELPER_STATE = "/var/lib/muster-helper"
+KEPT_USER_DATA = f"{HELPER_STATE}/user-data/kept.toml"  # `USER_DATA_FILE` at the last upgrade
 WATCHDOG_STATE, WATCHDOG_RUN = "/var/lib/muster-watchdog", "/run/muster-watchdog"
 REMOTE_WITHDRAWN = "remote-withdrawn"  # a mark in `HELPER_STATE`
 CRM_MON_FILE = "/run/muster-watch/crm_mon.xml"

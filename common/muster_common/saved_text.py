@@ -1,8 +1,8 @@
-"""Decodes text as editors save it and as browsers copy it. Standard library only."""
+"""Decodes files, and knows the characters that only look like ASCII. Standard library only."""
 
-import codecs
 import re
 import unicodedata
+from io import BytesIO, TextIOWrapper
 
 # Limits of a spec, in TOML or YAML. 500 resources with 500 constraints use less than half of each.
 MAX_BYTES = 1_048_576
@@ -20,59 +20,26 @@ _PLAIN = str.maketrans(
 )
 _FENCE = re.compile(r"^[ \t]{0,8}(?:```|~~~)[`~]{0,8} ?[\w-]{0,32}[ \t]{0,8}$", re.MULTILINE)
 UNDECODED = re.compile("[\udc80-\udcff]")  # see `decode`
-_MARKS = (  # UTF-32 first: its little-endian mark begins with that of UTF-16
-    (codecs.BOM_UTF32_LE, "utf-32"),
-    (codecs.BOM_UTF32_BE, "utf-32"),
-    (codecs.BOM_UTF16_LE, "utf-16"),
-    (codecs.BOM_UTF16_BE, "utf-16"),
-)
-
-
-def wide_encoding(content: bytes) -> str:
-    """Return the codec for UTF-16 or UTF-32 text, with or without a byte order mark; else ""."""
-    if re.match(rb"(?:[^\0]\0){2}", content):
-        return "utf-16-le"
-    if re.match(rb"(?:\0[^\0]){2}", content):
-        return "utf-16-be"
-    return next((codec for mark, codec in _MARKS if content.startswith(mark)), "")
 
 
 def decode(content: bytes) -> str:
-    """Return the text without a byte order mark, with LF line ends.
+    """Return UTF-8 text without a byte order mark, with LF line ends.
 
     Bytes that cannot be decoded become lone surrogates, which `UNDECODED` finds.
     """
-    try:
-        text = content.decode(wide_encoding(content) or "utf-8-sig")
-    except UnicodeDecodeError:
-        text = content.decode("utf-8-sig", "surrogateescape")
-    return text.replace("\r\n", "\n").replace("\r", "\n")
-
-
-def redecoded(text: str) -> str:
-    """Return `decode` of a file that was read as UTF-8 with `surrogateescape`."""
-    return decode(text.encode("utf-8", "surrogateescape"))
+    return TextIOWrapper(BytesIO(content), "utf-8-sig", "surrogateescape").read()
 
 
 def unwrapped(text: str) -> str:
-    """Return a pasted token without the fence, quotes and spaces around it."""
-    return plain(without_fence(text)).strip().strip(f"\"'`{DOUBLE_QUOTES}{SINGLE_QUOTES}")
+    """Return a stored token without the fence, quotes and spaces that were pasted with it.
 
-
-def without_fence(text: str) -> str:
-    """Return the text without a Markdown code fence around it; lines keep their numbers."""
-    fences = [
-        found
-        for found in (_FENCE.search(text), _FENCE.search(text, text.rstrip().rfind("\n") + 1))
-        if found and not (text[: found.start()].strip() and text[found.end() :].strip())
-    ]
-    for start, end in sorted({found.span() for found in fences}, reverse=True):
-        text = text[:start] + text[end:]
-    return text
+    Nodes may not write to Secrets Manager, so no migration can remove these.
+    """
+    return plain(_FENCE.sub("", text)).strip().strip(f"\"'`{DOUBLE_QUOTES}{SINGLE_QUOTES}")
 
 
 def plain(text: str) -> str:
-    """Return the text with ASCII for typographic spaces and dashes, without invisible marks."""
+    """Return a value with ASCII for typographic spaces and dashes, without invisible marks."""
     return text.translate(_PLAIN)
 
 

@@ -6,27 +6,28 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from muster_common import saved_text
-from muster_common.saved_text import DOUBLE_QUOTES, MAX_BYTES, MAX_DEPTH, MAX_ITEMS, SINGLE_QUOTES
+from muster_common.saved_text import MAX_BYTES, MAX_DEPTH, MAX_ITEMS
 
-# Prefix of a comment in which muster-user-data records an error: `CODE;WHERE`. 0.1.0 ignores it.
+# Prefix of a comment in which muster-user-data records an error: `CODE;WHERE`.
 NOTE = "# mistake: "
 
-_CURLY = DOUBLE_QUOTES + SINGLE_QUOTES
 # Closing quotes are optional, so that an unterminated string is scanned only once.
 _TOKEN = re.compile(
-    rf"""
-      (?P<string> "{{3}} (?:[^"\\]++|\\.|"(?!""))*+ "{{0,5}} | '{{3}} (?:[^']++|'(?!''))*+ '{{0,5}}
+    r"""
+      (?P<string> "{3} (?:[^"\\]++|\\.|"(?!""))*+ "{0,5} | '{3} (?:[^']++|'(?!''))*+ '{0,5}
                 | " (?:[^"\\\n]++|\\[^\n])*+ "? | ' [^'\n]*+ '? )
-    | (?P<curly> [{DOUBLE_QUOTES}] [^"{DOUBLE_QUOTES}\n]*+ ["{DOUBLE_QUOTES}]?
-               | [{SINGLE_QUOTES}] [^'{SINGLE_QUOTES}\n]*+ ['{SINGLE_QUOTES}]? )
     | (?P<comment> \#[^\n]*+ )
-    | (?P<word> [^ \t\n"'{_CURLY}\#=,.\[\]{{}}]++ )
-    | (?P<mark> \n[ \t\n]*+ | [=,.\[\]{{}}] )
+    | (?P<word> [^ \t\n"'\#=,.\[\]{}]++ )
+    | (?P<mark> \n[ \t\n]*+ | [=,.\[\]{}] )
     """,
     re.VERBOSE | re.DOTALL,
 )
 _LONGEST_WORD = 256  # characters of a bare key or a number
 _POSITION = re.compile(r"at line (\d+)")
+_NOT_UTF8 = (
+    "it is not UTF-8; save the file as UTF-8: in Notepad under Save As, Encoding; in PowerShell"
+    " with `Set-Content -Encoding utf8`"
+)
 _REASONS = {  # prefix of tomllib's message -> the usual cause
     "Invalid value": "invalid value; text needs quotes",
     "Cannot overwrite a value": "duplicate key",
@@ -55,45 +56,24 @@ class WrittenFloat(float):
 
 
 def loads(content: bytes) -> dict[str, Any]:
-    """Return the tables of a file in any Unicode encoding, also one pasted from a web page.
+    """Return the tables of a file in UTF-8.
 
     Raises:
         TomlError: it is invalid, or exceeds a limit.
     """
     if len(content) > MAX_BYTES:
         raise LimitError(f"it is larger than {MAX_BYTES >> 20} MiB")
-    text = repaired(saved_text.decode(content))
+    text = saved_text.decode(content)
+    if "\0" in text:  # TOML has none, and UTF-16 has one beside each ASCII character
+        line = text.count("\n", 0, text.index("\0")) + 1
+        raise TomlError(f"it contains zero bytes, as UTF-16 does, so {_NOT_UTF8}", line)
+    for token in tokens(text):
+        if token.lastgroup != "comment" and saved_text.UNDECODED.search(token[0]):
+            raise TomlError(_NOT_UTF8, _line(token))
     try:
         return tomllib.loads(text, parse_float=_written_float)
     except tomllib.TOMLDecodeError as invalid:
         raise _explained(str(invalid), text) from None
-
-
-def repaired(text: str) -> str:
-    """Return the text without paste artefacts: a fence, typographic spaces, quotes and dashes.
-
-    Strings are never changed, so valid TOML keeps its meaning. Lines keep their numbers.
-
-    Raises:
-        TomlError: it is not UTF-8, or exceeds a limit.
-    """
-    text = saved_text.without_fence(text).rstrip("\x1a")  # the end-of-file mark of DOS
-    parts, end = [], 0
-    for token in tokens(text):
-        kind, written = token.lastgroup, token[0]
-        if kind != "comment" and saved_text.UNDECODED.search(written):
-            raise TomlError("invalid UTF-8; save the file as UTF-8", _line(token))
-        if kind == "word" and not written.isascii():
-            written = saved_text.plain(written)
-        elif kind == "word" and written.lower() in {"true", "false"} and _is_value(token):
-            written = written.lower()
-        elif kind == "curly":
-            quote = '"' if written[0] in DOUBLE_QUOTES else "'"
-            written = re.sub(f"^.|[{_CURLY}]$", quote, written)
-        if written != token[0]:
-            parts += [text[end : token.start()], written]
-            end = token.end()
-    return "".join([*parts, text[end:]])
 
 
 def tokens(text: str) -> Iterator[re.Match[str]]:
@@ -138,10 +118,6 @@ def section(tables: Mapping[str, Any], name: str) -> dict[str, Any]:
     }
 
 
-def _is_value(word: re.Match[str]) -> bool:
-    return word.string[max(word.start() - 80, 0) : word.start()].rstrip(" \t").endswith("=")
-
-
 def _line(token: re.Match[str]) -> int:
     return token.string.count("\n", 0, token.start()) + 1
 
@@ -164,5 +140,9 @@ def _explained(message: str, text: str) -> TomlError:
     elif re.match(r"\s*(```|~~~)", line):
         reason = "it contains a Markdown fence; keep only the text inside"
     elif odd := saved_text.typographic(line):
-        reason = f"{reason}; the line contains {odd}"
+        reason = f"{reason}; the line contains {odd}: retype it in plain ASCII"
+    elif re.search(r"=\s*(True|TRUE|False|FALSE)\b", line):
+        reason = f"{reason}; `true` and `false` are lower case"
+    elif "\x1a" in line:
+        reason = "it contains DOS's end-of-file mark (Ctrl-Z); delete it"
     return TomlError(reason[:1].lower() + reason[1:], number)

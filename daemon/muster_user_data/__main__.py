@@ -4,17 +4,21 @@ Without a mapping the file is removed. Unreadable user data is not the same as n
 has a table `[unreadable]` with a message code, and musterd reports it and founds no cluster. A
 table `[awaited]` makes musterd wait for /etc/muster/muster.toml. Comments at the top list mistakes
 that prevent only a founding.
+
+An upgrade saves the file, because a node cannot convert its user data. The saved file stands in for
+user data that is not plain UTF-8 text, until the first boot with user data that can be read.
 """
 
 import argparse
 import sys
 import time
 import traceback
+from contextlib import suppress
 from pathlib import Path
 
 from muster_common import atomic_files, toml_writer
 from muster_common.host import notify
-from muster_common.paths import SPEC_FILE
+from muster_common.paths import KEPT_USER_DATA, SPEC_FILE
 from muster_common.toml_text import NOTE
 from muster_user_data import mapping, metadata
 from muster_user_data.refusals import Refusal, SilentError, UserDataError
@@ -22,6 +26,7 @@ from muster_user_data.refusals import Refusal, SilentError, UserDataError
 DEADLINE = 10.0  # seconds, all attempts together: this blocks the boot
 PAUSE = 5.0  # seconds between retries while the metadata service does not respond
 UNREADABLE = "[unreadable]\n"  # header of a file that explains why there is no mapping
+_NOT_PLAIN = {Refusal.ENCODING, Refusal.FENCE, Refusal.PASTED}
 
 
 def _write(path: Path, text: str) -> None:
@@ -41,13 +46,14 @@ def refusal(error: UserDataError) -> str:
     return toml_writer.format_compact({"unreadable": {"code": error.code.value, **error.params}})
 
 
-def put(output: Path, endpoint: str, spec_file: Path) -> str:
+def put(output: Path, endpoint: str, spec_file: Path, saved: Path | None = None) -> str:
     """Update the file from user data; return a line for the log.
 
     Args:
         output: the file that musterd reads.
         endpoint: the metadata service.
         spec_file: /etc/muster/muster.toml, which cloud-init may have written already.
+        saved: the output as it was at the last upgrade; the file may not exist.
 
     Raises:
         UserDataError: it is unusable. The file records why, unless it has an earlier mapping.
@@ -58,6 +64,14 @@ def put(output: Path, endpoint: str, spec_file: Path) -> str:
         _write(output, refusal(SilentError(Refusal.UNFINISHED)))
     try:
         reading = mapping.reading(metadata.read(endpoint, DEADLINE))
+        if saved and saved.exists():
+            if reading.errors and reading.errors[0].code in _NOT_PLAIN:
+                note = f"{NOTE}{Refusal.KEPT};{reading.errors[0].problem().why}\n"
+                _write(output, note + saved.read_text(encoding="utf-8"))
+                return f"wrote {output} from {saved}\n{reading.errors[0]}"
+            if not reading.errors:
+                with suppress(OSError):  # a read-only disk must not cost the node its spec
+                    atomic_files.remove(saved)
         found = reading.mapping()
         if reading.boot.awaited and not spec_file.exists():
             found = {**(found or {}), "awaited": {}}
@@ -95,7 +109,7 @@ def main(arguments: list[str] | None = None) -> int:
     last_error = ""
     while True:
         try:
-            print(put(options.output, options.endpoint, options.spec_file))
+            print(put(options.output, options.endpoint, options.spec_file, Path(KEPT_USER_DATA)))
         except SilentError as error:
             if has_mapping(options.output):
                 print(f"error: {error}", file=sys.stderr)

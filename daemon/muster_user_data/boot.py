@@ -97,7 +97,7 @@ class _Reader:
             self._merged.is_certain &= not self._merged.lists
         elif part.kind == PROGRAM:
             self._add_script(part)
-        elif part.damage or not part.kind:
+        elif not part.kind:
             self._skip(effects.of_text(part.text), _error(part.damage or Refusal.HEADER, part))
         elif part.kind == CONFIG and part.skipped:
             self._skip(effects.of_text(part.text), _error(Refusal.IGNORED, part, part.skipped))

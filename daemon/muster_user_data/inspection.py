@@ -3,7 +3,7 @@
 import re
 from dataclasses import replace
 
-from muster_common import saved_text, toml_text, toml_writer
+from muster_common import saved_text, toml_writer
 from muster_common.errors import SettingsError
 from muster_spec.spec import lines, loader
 from muster_spec.spec.findings import Finding, Inspection
@@ -60,7 +60,7 @@ def _of_toml(content: bytes, name: str, tags: Tags, found: Inspection) -> Inspec
     except SettingsError as invalid:
         return replace(found, findings=(*found.findings, found.locate(invalid.problem)))
     if found.kind == "toml":
-        found = replace(found, lines=lines.of_toml(toml_text.repaired(saved_text.decode(content))))
+        found = replace(found, lines=lines.of_toml(saved_text.decode(content)))
     settings, problems = loader.examine(tags, [(name, table)])
     findings = (*found.findings, *map(found.locate, problems))
     return replace(found, settings=settings, findings=findings)

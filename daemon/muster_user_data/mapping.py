@@ -33,8 +33,8 @@ class Reading:
         section: the one that counts, None if there is none.
         text: of the part that has the section or the errors; their lines refer to it.
         errors: why the user data is unusable.
-        mistakes: what was probably meant for muster and is not read. Release 0.1.0 ignored these,
-            so they prevent a founding but stop no running cluster.
+        mistakes: what was probably meant for muster and is not read. These prevent a founding,
+            but stop no running cluster.
         boot: what cloud-init does to /etc/muster/muster.toml.
     """
 
@@ -73,7 +73,7 @@ def reading(user_data: bytes) -> Reading:
         try:
             section = _section(part)
             if section is None:
-                mistakes += _overlooked(part.text) if part.kind == CONFIG else ()
+                mistakes += _overlooked(part.text) if part.kind == CONFIG or part.damage else ()
                 continue
             if part.overlooked and found.section and not (found.errors or section.errors):
                 continue
@@ -95,17 +95,14 @@ def _section(part: Part) -> Section | None:
         raise ContentError(Refusal.INCLUDE)
     if part.kind == PATCH and "muster" in part.text:
         raise ContentError(Refusal.PATCH)
-    is_toml = not part.kind and not part.damage and SPEC_TABLE.search(part.text)
+    is_toml = not part.kind and SPEC_TABLE.search(part.text)
     if is_toml and not any(of_text(part.text)):  # else it writes one, and lacks its header
-        raise ContentError(Refusal.TOML)
+        raise ContentError(part.damage, 1) if part.damage else ContentError(Refusal.TOML)
     if part.kind in {PROGRAM, PATCH} or not MAY_HOLD.search(part.text):
         return None
     if part.kind != CONFIG:
         raise ContentError(part.damage or Refusal.HEADER, 1)
-    section = muster_of(part.text)
-    if section and part.damage and not section.is_alone:
-        raise ContentError(part.damage, 1)  # cloud-init would skip the other keys
-    return section
+    return muster_of(part.text)
 
 
 def _overlooked(text: str) -> Iterator[ContentError]:

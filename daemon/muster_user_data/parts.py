@@ -72,7 +72,8 @@ class Part:
         merges: whether its headers say how to merge it into the parts before.
         some: whether its headers limit it to one instance of a launch.
         overlooked: whether cloud-init ignores it.
-        damage: why cloud-init cannot read it, though muster can.
+        damage: why neither cloud-init nor muster can read it. The text then only shows whether it
+            was meant for muster.
         refusal: why it could not be read.
         number: its position among the parts, from 1.
         line: of the user data, on which it begins; None inside encoded data.
@@ -211,24 +212,21 @@ def _message_fault(content: bytes) -> str:
 
 def _part(content: bytes, declared: str, headers: Part) -> Part:
     text, damage = content.decode("utf-8-sig", "replace"), None
-    if saved_text.wide_encoding(content):
-        text, damage = (
-            saved_text.UNDECODED.sub("\ufffd", saved_text.decode(content)),
-            Refusal.ENCODING,
-        )
-    if text.lstrip().startswith(("```", "~~~")):
-        text, damage = saved_text.without_fence(text.replace("\r\n", "\n")), Refusal.FENCE
+    if b"\0" in content[:4]:  # UTF-16 has a zero byte beside each ASCII character
+        text, damage = re.sub("[\0\ufffd]", "", text), Refusal.ENCODING
+    elif text.lstrip().startswith(("```", "~~~")):
+        damage = Refusal.FENCE
     header = TEMPLATE_LINE.match(text)
     if header:
         text = "\n" * header[0].count("\n") + text[header.end() :]  # lines keep their numbers
     kind = DECLARED.get(declared) or _beginning(text) or UNDECIDED.get(declared, "")
-    if damage and kind != CONFIG:
+    if damage:
         kind = ""  # cloud-init does not recognize it
     unfilled = header and EXPRESSION.search(text)
     if unfilled and kind not in {PROGRAM, INCLUDE} and MAY_HOLD.search(text):
         raise ContentError(Refusal.TEMPLATE)
     if not kind:
-        _reject_unknown(content)
+        _reject_unknown(content, text)
     has_mark = content.startswith(BOM_UTF8)
     if has_mark and kind == CONFIG and declared not in {CONFIG, OF_ARCHIVE}:
         headers = replace(headers, skipped="it begins with a byte order mark")
@@ -253,11 +251,10 @@ def _stage(text: str, declared: str) -> str:
     return next((f"text/{each}" for each in hooks if start.startswith(f"#{each}")), PROGRAM)
 
 
-def _reject_unknown(content: bytes) -> None:
+def _reject_unknown(content: bytes, text: str) -> None:
     if content.startswith(OTHER_PACKERS):
         raise ContentError(Refusal.PACKED)
-    # UTF-16 has a zero byte beside each ASCII character.
-    if b"\0" in content and MAY_HOLD.search(content.replace(b"\0", b"").decode("latin-1")):
+    if "\0" in text and MAY_HOLD.search(text.replace("\0", "")):
         raise ContentError(Refusal.ENCODING)
 
 

@@ -34,6 +34,7 @@ class Refusal(StrEnum):
     OUTDENTED = "user-data-outdented"
     PASTED = "user-data-pasted"
     FENCE = "user-data-markdown-fence"
+    KEPT = "user-data-kept"
     SECTIONS = "user-data-without-sections"
     TWICE = "user-data-key-twice"
     EMPTY = "user-data-value-missing"

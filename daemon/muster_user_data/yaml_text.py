@@ -61,7 +61,6 @@ class Section:
         lines: `folded` dotted key -> line number.
         errors: keys and values that cannot be read.
         mistakes: what was probably meant for the mapping, and did not reach it as meant.
-        is_alone: whether the cloud-config has no other key.
         is_garbled: whether a typographic space or dash has changed the structure.
     """
 
@@ -69,18 +68,15 @@ class Section:
     lines: dict[str, int] = field(default_factory=dict)
     errors: list[ContentError] = field(default_factory=list)
     mistakes: list[ContentError] = field(default_factory=list)
-    is_alone: bool = True
     is_garbled: bool = False
 
 
 def muster_of(text: str) -> Section | None:
     """Return the `muster:` section of a cloud-config, None if it has none.
 
-    Text pasted from a web page is repaired, unless it has keys for cloud-init, which would not
-    repair it.
-
     Raises:
-        ContentError: it is invalid YAML, exceeds a limit, or the section is not a mapping.
+        ContentError: it is invalid YAML, exceeds a limit, the section is not a mapping, or a
+            typographic space or dash has changed its structure.
         UserDataError: PyYAML is missing.
     """
     pasted = _PASTED.search(text)
@@ -91,11 +87,8 @@ def muster_of(text: str) -> Section | None:
     except ContentError as error:
         if pasted is None or error.code is Refusal.SIZE:
             raise
-    section = _section(_PASTED.sub(lambda found: saved_text.plain(found[0]), text))
-    if section is not None and not section.is_alone:
-        line = text.count("\n", 0, pasted.start()) + 1
-        raise ContentError(Refusal.PASTED, line, cause=saved_text.typographic(pasted[0]))
-    return section
+    line = text.count("\n", 0, pasted.start()) + 1
+    raise ContentError(Refusal.PASTED, line, cause=saved_text.typographic(pasted[0]))
 
 
 def _section(text: str) -> Section | None:
@@ -119,7 +112,6 @@ def _section(text: str) -> Section | None:
         raise ContentError(Refusal.SECTIONS, _line(node))
     section.mapping = mapping or {}
     others = [key for key, value in named if id(value) not in reader.seen and key.tag != MERGE]
-    section.is_alone = not others
     for other in others:
         if _PASTED.match(other.value):
             cause = saved_text.typographic(other.value)

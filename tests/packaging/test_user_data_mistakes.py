@@ -31,18 +31,14 @@ def inspected(content):
 @pytest.mark.parametrize(
     "content",
     [
-        CLEAN.encode("utf-16"),
-        CLEAN.replace("\n", "\r\n").encode("utf-16-le"),
-        f"```yaml\n{CLEAN}```\n",
-        CLEAN.replace(" ", "\xa0"),
-        CLEAN.replace(": ", ":\xa0"),
-        CLEAN.replace("  ", "\xa0 "),
-        CLEAN.replace("- ", "\u2013 "),
+        CLEAN.replace("\n", "\r\n").encode("utf-8-sig"),
+        f"{CLEAN}# caf\xe9\xa0\n".encode("latin-1"),
+        f"{CLEAN}bootcmd:\n  - |\n    echo a:\xa0b\n",
         CLEAN.replace("muster", "Muster").replace("private_ip", "Private-IP"),
         CLEAN.replace("- ", "").replace("5", '"5"'),
         gzip.compress(CLEAN.encode(), mtime=0),
     ],
-    ids=range(10),
+    ids=range(6),
 )
 def test_a_spelling_gives_the_digest_of_the_clean_text(content):
     found = inspected(content)
@@ -73,6 +69,17 @@ BOMB = "a0: &a0 [x, x]\n" + "".join(f"a{n + 1}: &a{n + 1} [*a{n}, *a{n}]\n" for 
         (f"{CLEAN}{PACKAGES}".replace("  ", "\xa0\xa0"), Refusal.PASTED, 3),
         (f"{HEAD}\xa0\xa0\xa0\xa0size: 5\n", Refusal.PASTED, 5),
         (f"{HEAD}  secret:\n    name: \u201cweb\u201d\n", Refusal.PASTED, 6),
+        (CLEAN.encode("utf-16"), Refusal.ENCODING, 1),
+        (CLEAN.replace("\n", "\r\n").encode("utf-16-le"), Refusal.ENCODING, 1),
+        (CLEAN.encode("utf-16-be"), Refusal.ENCODING, 1),
+        (CLEAN.encode("utf-32"), Refusal.ENCODING, 1),
+        ('[cluster]\nname = "web"\n'.encode("utf-16"), Refusal.ENCODING, 1),
+        (f"```yaml\n{CLEAN}```\n", Refusal.FENCE, 1),
+        (f"{CLEAN}```\n", Refusal.YAML, 8),
+        (CLEAN.replace(" ", "\xa0"), Refusal.PASTED, 3),
+        (CLEAN.replace(": ", ":\xa0"), Refusal.PASTED, 4),
+        (CLEAN.replace("  ", "\xa0 "), Refusal.PASTED, 3),
+        (CLEAN.replace("- ", "\u2013 "), Refusal.PASTED, 7),
         (f"{HEAD}\tsize: 5\n", Refusal.YAML, 5),
         (f"{HEAD}  x: {'[' * 5000}{']' * 5000}\n", Refusal.SIZE, None),
         (f"{HEAD}  x: [{'1, ' * 60_000}]\n", Refusal.SIZE, None),
@@ -80,7 +87,7 @@ BOMB = "a0: &a0 [x, x]\n" + "".join(f"a{n + 1}: &a{n + 1} [*a{n}, *a{n}]\n" for 
         (f"#cloud-config\na: &a {'x' * 5000}\nmuster: {{x: [{'*a, ' * 999}]}}", Refusal.SIZE, None),
         (f"{CLEAN}#{'x' * 1_100_000}", Refusal.LARGE, None),
     ],
-    ids=range(19),
+    ids=range(30),
 )
 def test_a_mistake_is_reported_with_its_line(content, code, line):
     [found] = inspected(content).findings
@@ -115,8 +122,7 @@ def test_500_resources_and_500_constraints_are_accepted():
 
 
 @pytest.mark.parametrize("text", [OUTDENTED, f"---\n#cloud-config\n{JOIN}"])
-def test_keys_that_the_first_release_ignored_still_load(text, tmp_path, monkeypatch):
-    """A cluster that was founded with it must start after an upgrade."""
+def test_misplaced_keys_do_not_stop_a_running_cluster(text, tmp_path, monkeypatch):
     monkeypatch.setattr(metadata, "read", lambda *_: text.encode())
     output, absent = tmp_path / "user-data.toml", tmp_path / "muster.toml"
     program.put(output, "", absent)

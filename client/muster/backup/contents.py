@@ -10,7 +10,7 @@ from muster.client import plain_files
 from muster.cluster import programs
 from muster.errors import ClientError
 from muster_api.constants import SPEC_FILE
-from muster_common import paths, saved_text
+from muster_common import paths
 from muster_common.corosync import corosync_conf
 from muster_common.pacemaker import live
 
@@ -38,7 +38,7 @@ def collect() -> dict[str, str]:
     found = {}
     for name, path in FILES.items():
         try:
-            found[name] = saved_text.redecoded(plain_files.read(path))
+            found[name] = plain_files.read(path)
         except OSError:
             continue  # not every node has every file
     with suppress(OSError, ValueError, KeyError):

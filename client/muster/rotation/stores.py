@@ -134,7 +134,7 @@ def _require_root_only(path: Path) -> None:
 
 def _read(path: Path) -> str:
     try:
-        return saved_text.redecoded(plain_files.read(str(path)))
+        return saved_text.decode(plain_files.read(str(path)).encode(errors="surrogateescape"))
     except OSError as error:
         raise ClientError(
             f"cannot read {path}", why=error.strerror or str(error), fix="muster config"

@@ -33,6 +33,8 @@ def is_damaged(paths: Paths, file: ClusterFile, seen: Mapping[str, str]) -> bool
         return False
     content = read(paths.below(file))
     if file is ClusterFile.SPEC:
+        if content and content == read(unconverted_spec(paths)):  # cloud-init has written it again
+            return True
         return _is_spec_damaged(content or b"", read(spec_copy(paths)) or b"")
     if content is None:
         return file in seen or file is ClusterFile.COROSYNC_CONF
@@ -73,6 +75,11 @@ def record(paths: Paths) -> None:
 def spec_copy(paths: Paths) -> Path:
     """Return root's copy of the last intact muster.toml."""
     return paths.state / "muster.toml.intact"
+
+
+def unconverted_spec(paths: Paths) -> Path:
+    """Return where the migration keeps a muster.toml that it had to convert."""
+    return paths.state / "muster.toml.unconverted"
 
 
 def read(path: Path) -> bytes | None:

@@ -286,7 +286,7 @@ TOKEN_FILE_NOT_ASCII = Message(
     "token-file-not-ascii",
     "the token file {path} does not contain a token",
     "it is not plain ASCII",
-    "store only the output of `muster token` in it",
+    "store only the output of `muster token` in it, and save it as UTF-8, not UTF-16",
 )
 
 # --- preflight results ------------------------------------------------------------------------

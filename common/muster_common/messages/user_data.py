@@ -63,7 +63,12 @@ USER_DATA_LARGE = _invalid(
 USER_DATA_PACKED = _invalid(
     "user-data-packed-otherwise", "unsupported compression format", "use gzip, or no compression"
 )
-USER_DATA_ENCODING = _invalid("user-data-not-utf8", "not encoded in UTF-8", "save it as UTF-8")
+USER_DATA_ENCODING = _invalid(
+    "user-data-not-utf8",
+    "not encoded in UTF-8",
+    "save it as UTF-8: in Notepad under Save As, Encoding, in PowerShell with"
+    " `Set-Content -Encoding utf8`",
+)
 USER_DATA_FENCE = _invalid(
     "user-data-markdown-fence", "enclosed in a Markdown fence", "delete the lines of backquotes"
 )
@@ -71,6 +76,12 @@ USER_DATA_PASTED = _invalid(
     "user-data-pasted",
     "typographic character in place of a space, dash or quote",
     "retype it; web pages and word processors substitute these",
+)
+USER_DATA_KEPT = Message(
+    "user-data-kept",
+    "user data cannot be used, so this node keeps what it read from it before its upgrade",
+    "{where}",
+    f"correct it as `muster check FILE` advises, also for new instances{USER_DATA_CORRECT}",
 )
 USER_DATA_HEADER = _invalid(
     "user-data-without-header",

@@ -16,12 +16,13 @@ from muster_common import atomic_files, saved_text
 from muster_common.errors import HelperError
 from muster_common.messages.cluster import spreading as messages
 from muster_common.messages.cluster.running import NOT_DC
-from muster_common.model.spec_offer import challenge, digest
+from muster_common.model.spec_offer import challenge
 from muster_common.pacemaker.crm_mon import is_quorate
 from muster_helper.checks import members, preconditions
 from muster_helper.checks.guards import own_spec, refuse, unless_ours, unless_running
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import cib
+from muster_helper.migration.spec_file import converted
 from muster_helper.system import pcsd_key, spec_file
 from muster_helper.system.node import Host
 from muster_spec.protocol.helper_protocol import (
@@ -43,20 +44,15 @@ class _Sources:
 
     launch: Inherited
     file: str  # muster.toml, "" for none
-    signed_at: int = 0  # nanoseconds since the epoch; release 0.2.0 sends none
+    signed_at: int  # nanoseconds since the epoch
 
 
 @dataclass(frozen=True)
 class _Accepted:
-    """The latest signature that this node has accepted in one boot.
-
-    `digests` are those of the specs signed at that time, oldest first. There are several only if
-    the signer sends no time.
-    """
+    """The latest signature that this node has accepted in one boot."""
 
     boot_id: str
     signed_at: int = 0
-    digests: tuple[str, ...] = ()
 
 
 def share(host: Host, params: ShareSpecParams) -> SharedSpec:
@@ -101,7 +97,8 @@ def inherit(host: Host, params: InheritSpecParams) -> Done:
     if str(member.address) in host.addresses():
         refuse(messages.SPEC_NOT_SIGNED(member=member.name))
     members.unless_instance(host, own.spec, member)
-    sources = _verified(host, params)
+    signed = _verified(host, params)
+    sources = replace(signed, file=converted(signed.file.encode()).decode())
     with host.scratch() as folder:
         file, launch = folder / "muster.toml", folder / "inherited.json"
         file.write_bytes(sources.file.encode())
@@ -109,8 +106,10 @@ def inherit(host: Host, params: InheritSpecParams) -> Done:
         theirs = loader.load(Tags(), folder / "none", file, launch)
     if keys := _disagreement(own.spec, theirs.spec):
         refuse(messages.SPEC_NOT_INHERITED(member=member.name, keys=", ".join(keys)))
-    is_latest = _accept(host, sources.signed_at, digest(params.spec.packed.encode()))
+    is_latest = _accept(host, sources.signed_at)
     if theirs.sources == own.sources:
+        if sources != signed:  # musterd would ask until its `sources` equal the member's
+            refuse(messages.SPEC_CONVERTED(member=member.name))
         return Done()
     if not is_latest:
         refuse(messages.SPEC_OUTDATED(member=member.name))
@@ -118,27 +117,23 @@ def inherit(host: Host, params: InheritSpecParams) -> Done:
     return Done((f"the spec is the one of {member.name}",))
 
 
-def _accept(host: Host, signed_at: int, spec_digest: str) -> bool:
+def _accept(host: Host, signed_at: int) -> bool:
     """Record a verified spec as the latest of this boot; return False if a later one is known."""
     path, last = host.paths.state / "inherited-signature.json", _Accepted(Snapshot(host).boot_id)
     with suppress(ValueError):  # there is none yet
         stored = adapter(_Accepted).validate_json(host.read(path) or "")
         last = stored if stored.boot_id == last.boot_id else last
-    if signed_at < last.signed_at or spec_digest in last.digests[:-1]:
+    if signed_at < last.signed_at:
         return False
-    if spec_digest not in last.digests:
-        earlier = last.digests if signed_at == last.signed_at else ()
-        latest = _Accepted(last.boot_id, signed_at, (*earlier, spec_digest))
+    if signed_at > last.signed_at:
+        latest = _Accepted(last.boot_id, signed_at)
         atomic_files.replace(path, adapter(_Accepted).dump_json(latest), 0o600)
     return True
 
 
 def _text(content: bytes) -> str:
     """Return muster.toml as text; UTF-8 stays byte for byte, as members compare their files."""
-    try:
-        return content.decode()
-    except UnicodeDecodeError:
-        return saved_text.UNDECODED.sub("?", saved_text.decode(content))
+    return saved_text.UNDECODED.sub("?", content.decode(errors="surrogateescape"))
 
 
 def _launch(host: Host, name: str, tags: Tags) -> Inherited:

@@ -29,6 +29,7 @@ from muster_helper.checks.guards import refuse
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import cib
 from muster_helper.membership import join_token
+from muster_helper.migration.spec_file import converted
 from muster_helper.system import pcsd_key, spec_file
 from muster_helper.system.node import Host
 from muster_spec.protocol.helper_protocol import (
@@ -105,6 +106,8 @@ def share_files(host: Host, params: ShareFilesParams) -> SharedSpec:
 def restore_files(host: Host, params: RestoreFilesParams) -> Done:
     """Replace the damaged files, and start what they have kept from running. Idempotent."""
     found, damaged = Snapshot(host), cluster_files.damaged(host.paths)
+    if not damaged and spec_file.restore(host):  # `take-spec` needs a file that loads
+        return Done((f"{host.paths.spec} is restored",))
     if not damaged:
         return Done(tuple(_undo_admission(found)))
     if params.member is None or params.files is None:
@@ -219,7 +222,7 @@ def _restore_spec(
         yield f"{path} stays deleted, as on the other members"
     elif content := cluster_files.read(copy) or theirs:
         _keep_remains(path)
-        spec_file.write_for_daemon(host, path, content)
+        spec_file.write_for_daemon(host, path, converted(content))
         yield f"{path} is restored"
 
 

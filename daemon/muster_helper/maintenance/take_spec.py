@@ -25,6 +25,7 @@ from muster_helper.checks.node_state import NodeState, state_of
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import cib
 from muster_helper.membership.join_token import unless_part
+from muster_helper.migration.spec_file import converted
 from muster_helper.system import spec_file
 from muster_helper.system.node import Host
 from muster_spec.protocol.helper_protocol import Done, TakeSpecParams
@@ -62,9 +63,9 @@ def _catch_up(found: Snapshot, cluster: str) -> Iterator[str]:
     if missed is None:
         return
     offer = SpecOffer.parse(missed)
-    if offer is not None and offer.content != spec_file.read(host):
+    if offer is not None and converted(offer.content) != spec_file.read(host):
         _unless_of_cluster(host, offer, cluster)
-        spec_file.write(host, offer.content, backup=True)
+        spec_file.write(host, converted(offer.content), backup=True)
         yield f"{host.paths.spec} is the one that root has spread while this node was away"
     live.Tools(host.run, _TIMEOUT).run(live.set_attribute(host.name, MISSED, None))
 
@@ -75,6 +76,8 @@ def _take(found: Snapshot, cluster: str, *, is_remote: bool) -> Iterator[str]:
         return  # all members have it, or it was cancelled
     path = host.paths.spec
     own = digest(path.read_bytes() if path.exists() else None)
+    if own == digest(converted(offer.content)):
+        own = offer.new
     held = attribute_values(found.cluster, HELD)
     if held.get(host.name) != own:
         _publish_digest(host, own)
@@ -94,7 +97,7 @@ def _take(found: Snapshot, cluster: str, *, is_remote: bool) -> Iterator[str]:
         return
     host.reach("take-spec:middle")
     is_edited = digest(spec_file.read(host)) != offer.seen  # also during that wait
-    spec_file.write(host, offer.content, backup=is_edited)
+    spec_file.write(host, converted(offer.content), backup=is_edited)
     _publish_digest(host, offer.new)
     yield f"{path} is the one that root has spread"
 
@@ -123,7 +126,7 @@ def _unless_of_cluster(host: Host, offer: SpecOffer, cluster: str) -> None:
     """
     with host.scratch() as folder:
         file = folder / "muster.toml"
-        file.write_bytes(offer.content)
+        file.write_bytes(converted(offer.content))
         name = host.settings(Tags(cluster), file).spec.cluster.name
     if name != cluster:
         refuse(SPEC_OF_OTHER_CLUSTER(wanted=name, cluster=cluster))

@@ -9,12 +9,18 @@ import traceback
 from collections.abc import Callable
 
 from muster_common.host.paths import Paths
+from muster_helper.migration import postgresql
 from muster_helper.migration.member import mark_member
+from muster_helper.migration.spec_file import convert_spec, convert_token, save_user_data
 from muster_helper.migration.unmounting import register_mounts
 
 STEPS: tuple[Callable[[Paths], None], ...] = (
     register_mounts,
     mark_member,
+    convert_spec,
+    convert_token,
+    save_user_data,
+    postgresql.migrate,
 )
 
 

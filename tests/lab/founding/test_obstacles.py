@@ -34,7 +34,7 @@ private_ip = "10.0.0.100"
 id = "backup"
 agent = "systemd:backup.timer"
 [[resource]]
-id = \u201capp\u201d
+id = "app"
 agent = "ocf::heartbeat:Dummy"
 clone = { clone_max = 1 }
 operations = { monitor = { interval = "1d", timeout = "PT2M" } }

@@ -118,7 +118,6 @@ READ: Mapping[str, Shape] = {
 READ_BY_MUSTER: Mapping[str, Shape] = {
     "a byte order mark": f"\ufeff{CONFIG}",
     "base64 in lines": b64encode(CONFIG.encode())[:76] + b"\n" + b64encode(CONFIG.encode())[76:],
-    "UTF-16": CONFIG.encode("utf-16"),
     "capitals": CONFIG.replace("muster", "Muster"),
     "gzip twice": gzip.compress(gzip.compress(CONFIG.encode())),
     "Latin-1 in a comment": f"{CONFIG}# caf\xe9\n".encode("latin-1"),
@@ -175,6 +174,7 @@ REFUSED: Mapping[str, tuple[Refusal, Shape]] = {
     "a space in the first line": (Refusal.HEADER, CONFIG.replace("#", "# ")),
     "a comment before the first line": (Refusal.HEADER, f"# our nodes\n{CONFIG}"),
     "MIME without its boundary": (Refusal.HEADER, message(CONFIG, encoding="us-ascii")[40:]),
+    "UTF-16": (Refusal.ENCODING, CONFIG.encode("utf-16")),
     "UTF-16 with other keys": (Refusal.ENCODING, (PLATFORM + MAPPING).encode("utf-16")),
     "Latin-1 in a value": (Refusal.ENCODING, CONFIG.replace("web", "caf\xe9").encode("latin-1")),
     "a list": (Refusal.PLACE, f"#cloud-config\n- {MAPPING.replace(chr(10), chr(10) + '  ')}"),

@@ -60,6 +60,12 @@ SPEC_OUTDATED = Message(
     "this node has already accepted a spec with a later signature",
     "musterd fetches it again. If this persists, correct the members' clocks and reboot this node",
 )
+SPEC_CONVERTED = Message(
+    "spec-converted",
+    "this node has the spec of {member} in a converted muster.toml, and joins with that",
+    "the member's file is not valid TOML, for example because of curly quotes",
+    "upgrade all members before the next `muster apply`; that converts their files too",
+)
 SPEC_NOT_SHARED = Message(
     "spec-not-shared",
     "{node} does not share the cluster's spec",

@@ -219,25 +219,6 @@ def test_older_spec_of_the_same_boot_is_refused(pair: Pair, was_installed) -> No
     assert pair.inherits()
 
 
-def _without_time(pair: Pair) -> SharedSpec:
-    """Return the spec as release 0.2.0 signs it."""
-    sources = json.loads(zlib.decompress(b64decode(pair.shared().packed)))
-    sources.pop("signed_at", None)
-    packed = b64encode(zlib.compress(json.dumps(sources).encode())).decode()
-    message = f"{challenge(Snapshot(pair.taker()).boot_id)}\n{packed}".encode()
-    return SharedSpec(packed, b64encode(pcsd_key.sign(pair.dc.paths.pcsd_key, message)).decode())
-
-
-@pytest.mark.system
-def test_replaced_spec_of_an_older_release_is_refused(pair: Pair) -> None:
-    older = _without_time(pair)
-    assert pair.inherits(older)
-    pair.dc.paths.spec.write_text(PUSHED.replace("5000", "6000"))
-    assert pair.inherits(_without_time(pair))
-    with refused(messages.SPEC_OUTDATED):
-        pair.inherits(older)
-
-
 @pytest.mark.system
 def test_reboot_forgets_a_signature_from_the_future(pair: Pair, monkeypatch) -> None:
     with monkeypatch.context() as wrong_clock:
@@ -268,6 +249,16 @@ def test_a_dc_that_has_missed_a_push_shares_nothing(pair: Pair) -> None:
     pair.dc._attribute(MEMBERS[0].name, MISSED, "? a b")
     with failed(messages.SPEC_BEHIND):
         pair.shared()
+
+
+@pytest.mark.system
+def test_members_file_that_is_not_valid_toml_is_converted(pair: Pair, monkeypatch) -> None:
+    pasted = PUSHED.replace('"web"', "\u201cweb\u201d")
+    monkeypatch.setattr("muster_helper.maintenance.inherit_spec._text", lambda _: pasted)
+    assert pair.inherits()
+    assert pair.new.paths.spec.read_text() == PUSHED
+    with refused(messages.SPEC_CONVERTED):  # a node with the same digest then joins
+        pair.inherits()
 
 
 def test_a_broken_file_is_not_shared(pair: Pair) -> None:

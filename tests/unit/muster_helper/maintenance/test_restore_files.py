@@ -22,6 +22,7 @@ from muster_helper.bootstrap.write_cluster_files import lay
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.maintenance.restore_files import challenge, restore_files, share_files
 from muster_helper.membership.join_token import offer
+from muster_helper.migration.spec_file import convert_spec
 from muster_helper.survey import survey
 from muster_helper.system import pcsd_key, spec_file
 from muster_spec.protocol.helper_protocol import (
@@ -241,6 +242,41 @@ def test_the_spec_is_restored_without_a_peer_unless_it_is_deleted_on_purpose(pai
     pair.restore()
     assert not pair.own.paths.spec.exists()
     assert pair.survey().damaged == ()
+
+
+@pytest.mark.system
+def test_spec_of_a_peer_is_converted(pair, monkeypatch):
+    before = pair.damage(SPEC, "zeros")
+    cluster_files.spec_copy(pair.own.paths).write_bytes(b"")
+    pair.peer.paths.spec.write_bytes(before.decode().encode("utf-16"))
+    with monkeypatch.context() as patch:  # a peer that is not upgraded yet loads its file
+        patch.setattr("muster_helper.maintenance.restore_files._require_instance", lambda *_: None)
+        shared = pair.shared()
+    pair.restore(shared)
+    assert pair.own.paths.spec.read_bytes() == before
+
+
+@pytest.mark.system
+def test_unconverted_spec_that_is_written_again_is_replaced(pair):
+    path = pair.own.paths.spec
+    before = path.read_bytes()
+    path.write_bytes(launched := before.decode().encode("utf-16"))
+    convert_spec(pair.own.paths)
+    path.write_bytes(launched)  # `bootcmd`, at each boot
+    assert pair.restore_alone()
+    assert path.read_bytes() == before
+
+
+@pytest.mark.system
+def test_pushed_spec_returns_although_cloud_inits_does_not_load(pair):
+    paths = pair.own.paths
+    spec_file.keep(pair.own.host())
+    pushed = paths.spec.read_bytes()
+    paths.below("/run/cloud-init").mkdir(parents=True)
+    paths.below("/run/cloud-init/enabled").touch()
+    paths.spec.write_text("[cluster]\nname = \u201cweb\u201d\n")
+    assert pair.restore_alone()
+    assert paths.spec.read_bytes() == pushed
 
 
 def test_a_pushed_empty_spec_is_no_damage(pair):

@@ -172,6 +172,20 @@ def test_returning_member_takes_its_pending_offer_once(node: Telling) -> None:
     assert MISSED not in node.live
 
 
+@pytest.mark.system
+@pytest.mark.parametrize("is_missed", [False, True])
+def test_offer_that_is_not_valid_toml_is_converted(node: Telling, is_missed: bool) -> None:
+    pasted = NEW.decode().replace('"web"', "\u201cweb\u201d").encode("utf-16")
+    if is_missed:
+        node._attribute(OWN, MISSED, SpecOffer(ANY, digest(pasted), pasted).value)
+    else:
+        node.held[OTHER] = offer(node, pasted)
+    assert take(node.host(), ASKED).changed
+    assert take(node.host(), ASKED).changed == ()
+    assert node.paths.spec.read_bytes() == NEW
+    assert node.held.get(OWN) == (None if is_missed else digest(pasted))  # the pusher awaits it
+
+
 def test_offer_for_another_node_is_ignored(node: Telling) -> None:
     node._attribute(OTHER, MISSED, SpecOffer(ANY, digest(NEW), NEW).value)
     assert take(node.host(), ASKED).changed == ()

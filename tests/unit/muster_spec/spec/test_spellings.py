@@ -44,13 +44,7 @@ SAVED = {
     "BOM": codecs.BOM_UTF8 + CLEAN.encode(),
     "CRLF": CLEAN.replace("\n", "\r\n").encode(),
     "CR": CLEAN.replace("\n", "\r").encode(),
-    **{codec: CLEAN.encode(codec) for codec in ("utf-16", "utf-16-le", "utf-16-be", "utf-32")},
     "Latin-1 in a comment": CLEAN.encode("latin-1"),
-    "non-breaking spaces": CLEAN.replace(" ", "\xa0").encode(),
-    "zero-width space": CLEAN.replace("size", "si\u200bze").encode(),
-    "curly quotes": re.sub('"(.*)"', "\u201c\\1\u201d", CLEAN).encode(),
-    "Markdown fence": f"```toml\n{CLEAN}```\n".encode(),
-    "True": CLEAN.replace("true", "True").encode(),
     "capitals": CLEAN.replace("[cluster]", "[Cluster]").replace("size", "SIZE").encode(),
 }
 
@@ -58,6 +52,30 @@ SAVED = {
 @pytest.mark.parametrize("name", SAVED)
 def test_a_saved_file_has_the_digest_of_the_clean_one(name):
     assert settings(SAVED[name]).digest == settings(CLEAN.encode()).digest
+
+
+@pytest.mark.parametrize(
+    ("content", "line", "words"),
+    [
+        *(
+            (CLEAN.encode(codec), 1, "save the file as UTF-8")
+            for codec in ("utf-16", "utf-16-le", "utf-16-be", "utf-32")
+        ),
+        (CLEAN.replace("app", "caf\xe9").encode("latin-1"), 9, "save the file as UTF-8"),
+        (CLEAN.replace(" ", "\xa0").encode(), 2, "non-breaking space"),
+        (CLEAN.replace("size", "si\u200bze").encode(), 3, "zero width space"),
+        (re.sub('"(.*)"', "\u201c\\1\u201d", CLEAN).encode(), 2, "left double quotation mark"),
+        (f"```toml\n{CLEAN}```\n".encode(), 1, "Markdown fence"),
+        (f"{CLEAN}```\n".encode(), 12, "Markdown fence"),
+        (CLEAN.replace("true", "True").encode(), 11, "lower case"),
+        (f"{CLEAN}\x1a".encode(), 12, "Ctrl-Z"),
+    ],
+    ids=range(12),
+)
+def test_text_that_is_not_toml_is_refused_with_line_and_cause(content, line, words):
+    [found] = findings(content)
+    assert (found.problem.code, found.line) == ("spec-file-not-toml", line)
+    assert words in found.problem.why
 
 
 @pytest.mark.parametrize(
@@ -202,19 +220,16 @@ def test_500_resources_and_500_constraints_are_accepted():
     assert (len(spec.resource), len(spec.constraint)) == (500, 500)
 
 
-def test_upgraded_cluster_keeps_digest_and_values_and_gets_a_warning(tmp_path):
+def test_upgraded_cluster_keeps_its_digest_and_gets_the_normal_spelling(tmp_path):
     file = tmp_path / "muster.toml"
     file.write_text(HEAD + monitor('interval = "1d"') + "clone = { clone_max = 2 }\n")
     loaded = loader.load(Tags(), tmp_path / "none", file)
     # As 0.1.0 calculates it.
     assert loaded.digest == "8b79d7ce437ae277ddefa2e348715b1cbd2b7738e950746d7eb192c4a69f6a8a"
-    new = loaded.in_edition(2)
-    assert (new.digest, new.mistakes) == (loaded.digest, ())
-    assert new.spec.resource[0].clone == {"clone-max": 2}
-    old = new.in_edition(1)
-    assert old.spec.resource[0].clone == {"clone_max": 2}
-    assert old.spec.resource[0].operations == {"monitor": {"interval": "1d"}}
-    assert {each.fix for each in old.mistakes} == {"write 86400s", "write clone-max"}
+    for each in (loaded, loaded.for_cluster(1)):
+        assert (each.digest, each.mistakes) == (loaded.digest, ())
+        assert each.spec.resource[0].clone == {"clone-max": 2}
+        assert each.spec.resource[0].operations == {"monitor": {"interval": "86400s"}}
 
 
 def test_an_unknown_table_is_blamed_on_its_own_source():
@@ -269,5 +284,6 @@ def test_a_node_by_another_name(name):
     new = settings(f'{LOCATION}node = "{name}"\n')
     assert node_names.resolved(new.spec, members).constraint[0].node == "node-1"
     assert node_names.unknown(new.spec, members) == ()
-    [problem] = node_names.unknown(new.in_edition(1).spec, members)
+    assert node_names.unknown(new.for_cluster(1).spec, members) == ()
+    [problem] = node_names.unknown(settings(f'{LOCATION}node = "c"\n').spec, members)
     assert problem.params["nodes"] == "b, node-1"

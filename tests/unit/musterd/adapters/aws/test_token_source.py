@@ -326,6 +326,11 @@ def make_binary(path: Path) -> None:
         (make_pipe, messages.TOKEN_FILE_NOT_REGULAR, {"kind": "a named pipe"}),
         (make_folder, messages.TOKEN_FILE_NOT_REGULAR, {"kind": "a directory"}),
         (make_binary, messages.TOKEN_FILE_NOT_ASCII, {}),
+        (
+            lambda path: path.write_text(TOKEN.text(), "utf-16-le"),
+            messages.TOKEN_FILE_NOT_ASCII,
+            {},
+        ),
     ],
 )
 @pytest.mark.system
