@@ -108,8 +108,7 @@ def compare(
 
 def _is_tolerated(difference: Difference, sides: Sides) -> bool:
     keeps = sides.spec.agent_set == agent_sets.DISTRIBUTION
-    place = difference.place
-    return keeps and difference.drift and place is not None and is_kept(place, sides)
+    return keeps and difference.place is not None and is_kept(difference.place, sides)
 
 
 def digest(commands: Collection[PlannedCommand]) -> str:

@@ -65,18 +65,25 @@ class FileCluster:
 
     def found(self, tables: Mapping[str, object]) -> None:
         """Configure the cluster from the tables of a spec, and start its resources."""
-        spec = of_tables({"cluster": {"name": "web", "size": 3, "edition": 3}, **tables})
+        spec = of_tables({"cluster": {"name": "web", "size": 3}, **tables})
         self.nodes = [each.name for each in members(spec)]
         root = made(spec)
-        root.attrib |= {"validate-with": "none", "crm_feature_set": "3.16.1", "have-quorum": "1"}
-        root.attrib |= {"admin_epoch": "0", "epoch": "1", "num_updates": "0", "dc-uuid": "1"}
+        root.attrib |= {"validate-with": "none", "crm_feature_set": "3.16.1"}
+        root.attrib |= {"admin_epoch": "0", "epoch": "1", "num_updates": "0"}
         for number, each in enumerate(root.iterfind("configuration/*//*")):
             if each.tag != "operations":
                 each.attrib.setdefault("id", f"id{number}")
-        status = SubElement(root, "status")
+        for number, name in enumerate(self.nodes, 1):
+            SubElement(root.find("configuration/nodes"), "node", id=str(number), uname=name)
+        self.start(root)
+
+    def start(self, root: Element) -> None:
+        """Bring the nodes of a CIB online, and start its resources."""
+        root.attrib |= {"have-quorum": "1", "dc-uuid": "1"}
+        root[:] = [root.find("configuration"), status := Element("status")]
+        self.nodes = [each.get("uname") for each in root.iterfind("configuration/nodes/node")]
         for number, name in enumerate(self.nodes, 1):
             node = {"id": str(number), "uname": name}
-            SubElement(root.find("configuration/nodes"), "node", node)
             up = {"in_ccm": "true", "crmd": "online", "join": "member", "expected": "member"}
             state = SubElement(status, "node_state", node | up)
             attributes = SubElement(state, "transient_attributes", id=str(number))

@@ -217,11 +217,11 @@ def _operations(
 
 
 def timeout_inputs(place: Place, sides: Sides) -> frozenset[str]:
-    """Return the spec keys that decide on the long timeout, if a place gains or loses it."""
-    values = {
-        side.get(place) or RECOMMENDED_TIMEOUT for side in sides.of(Owner(place.kind, place.owner))
-    }
-    if place.operation is None or values != {LONG_TIMEOUT, RECOMMENDED_TIMEOUT}:
+    """Return the spec keys that decide on the long timeout, if an operation gains or loses it."""
+    timeout, both = replace(place, name="timeout"), sides.of(Owner(place.kind, place.owner))
+    values = {_seconds(side.get(timeout) or RECOMMENDED_TIMEOUT) for side in both}
+    is_affected = place.name in {"timeout", "interval"} and place.operation is not None
+    if not is_affected or values != {health_checks.UNIT_TIMEOUT, health_checks.START_TIMEOUT}:
         return frozenset()
     return INPUTS | {"resource-op-defaults.timeout"}
 

@@ -1,4 +1,4 @@
-"""An upgraded cluster keeps its edition, and moves to another one through plan and apply."""
+"""An upgraded cluster keeps its agents, and gets others through plan and apply."""
 
 from dataclasses import replace
 from xml.etree import ElementTree
@@ -15,15 +15,19 @@ from fake_member import DEVICE, FakeMember
 from muster_common.errors import HelperError
 from muster_common.host.runner import RunResult
 from muster_common.messages.cluster.running import PLAN_INCOMPLETE
+from muster_common.messages.migration import MIGRATION_FIRST
 from muster_common.pacemaker import attributes, cib_reader
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import agent_swap, cib
 from muster_helper.maintenance.apply_plan import apply
 from muster_helper.maintenance.diff_config import compare, compared
+from muster_helper.migration.configuration import migrated
 from muster_spec.protocol.helper_protocol import ApplyParams
-from muster_spec.spec import editions
+from muster_spec.spec import agent_sets
+from muster_spec.spec.schema import Tags
 from played_pcs import configure
-from refused import failed
+from refused import failed, refused
+from released_clusters import read_cib
 
 PRIVIP, VIP, GROUP = "privip-10-0-0-68", "vip-10-0-0-68", "networking-group"
 SERVICE = f'[[resource]]\nid = "web"\nagent = "ocf:heartbeat:Dummy"\ngroup = "{GROUP}"\n'
@@ -41,31 +45,100 @@ def by_hand(node, command):
     node.live = ElementTree.tostring(root, encoding="unicode")
 
 
+def migrate(node):
+    root = migrated(cib.parse(node.live), node.host().settings(Tags()).spec)
+    node.live = ElementTree.tostring(root, encoding="unicode")
+    node.paths.cib.write_text(node.live)
+
+
 @pytest.fixture
-def old(tmp_path):
-    """A member of a cluster that 0.1.0 has founded; its spec names no edition."""
+def pending(tmp_path):
+    """A member of a cluster with the values of edition 1; its spec names no edition."""
     node = FakeMember(tmp_path / "node")
     node.paths.spec.write_text(node.paths.spec.read_text() + SERVICE)
     set_edition(node, 1)
     run_cluster(node)
+    root, stored = cib.parse(node.live), read_cib("web-1")
+    for name, former in ((PRIVIP, "privip-10-0-0-100"), (DEVICE, DEVICE)):
+        own, model = agent_swap.element(root, name), agent_swap.element(stored, former)
+        had = cib_reader.pairs(model, "instance_attributes")
+        for options in own.iterfind("instance_attributes"):
+            new = {"awscli", "pcmk_action_limit", "pcmk_monitor_retries"} - had.keys()
+            options[:] = [each for each in options if each.get("name") not in new]
+        listed = {each.get("name") for each in own.iter("op")}
+        own.find("operations")[:] = [x for x in model.iter("op") if x.get("name") in listed]
+        own[:] = [each for each in own if each.tag != "meta_attributes"]
+    root.find("configuration/constraints").clear()
+    configure(root, ["property", "set", "stonith-max-attempts=400"])
+    node.live = ElementTree.tostring(root, encoding="unicode")
     node.paths.cib.write_text(node.live)
     set_edition(node, None)
     return node
 
 
+@pytest.fixture
+def old(pending):
+    migrate(pending)
+    return pending
+
+
+def plan_move(node):
+    """Return the plan without its prediction, for which the played pcs lacks commands."""
+    set_edition(node, 6)
+    request = params(node, agent_sets.KEY)
+    return compared(Snapshot(node.host(), request.configure.identity), request)[0]
+
+
 def moving(node):
-    set_edition(node, 2)
-    return compare(node.host(), params(node, editions.KEY))
+    set_edition(node, 6)
+    return compare(node.host(), params(node, agent_sets.KEY))
 
 
-def test_an_upgraded_cluster_has_no_difference(old):
-    assert "awsvip" in old.live
-    found = compare(old.host(), params(old))
-    assert (found.commands, found.differences) == ((), ())
+def test_an_upgraded_cluster_has_no_difference_before_or_after_its_migration(pending):
+    assert "awsvip" in pending.live
+    assert "muster-aws" not in pending.live
+    for _ in range(2):
+        found = compare(pending.host(), params(pending))
+        assert (found.commands, found.differences) == ((), ())
+        migrate(pending)
+
+
+def test_a_manual_change_of_a_kept_value_is_drift(old):
+    old.live = old.live.replace('timeout="180s"', 'timeout="7s"', 1)
+    found = compare(old.host(), params(old)).differences
+    assert {(each.drift, each.place.operation.action) for each in found} == {(True, "start")}
+
+
+def test_a_kept_value_is_a_difference_once_the_spec_names_another(old):
+    change_spec(old, "[fencing.options]\npcmk_action_limit = -1")
+    [command] = compare(old.host(), params(old, "fencing.options.pcmk_action_limit")).commands
+    assert command.argv == ("stonith", "update", DEVICE, "pcmk_action_limit=-1")
+
+
+def test_the_agents_change_only_after_the_migration(pending):
+    with refused(MIGRATION_FIRST):
+        moving(pending)
+
+
+def test_another_change_does_not_wait_for_the_migration(pending):
+    change_spec(pending, "[resource-defaults]\nresource-stickiness = 7")
+    found = compare(pending.host(), params(pending, "resource-defaults.resource-stickiness"))
+    assert [each.argv[-1] for each in found.commands] == ["resource-stickiness=7"]
+
+
+def test_the_move_updates_the_options_of_the_distributions_agents_that_the_spec_names(old):
+    text = old.paths.spec.read_text().replace("[[address]]", '[[address]]\nagent = "distribution"')
+    old.paths.spec.write_text(f'{text}\n[fencing]\nagent = "fence_aws"\n')
+    found = plan_move(old)
+    words = {word for each in found.commands for word in each.argv}
+    assert {"awscli=/usr/libexec/muster/muster-aws", "pcmk_action_limit=-1"} <= words
+    # pcs can change one of several monitors only by removing it, which no plan does.
+    assert [each.place.operation.action for each in found.differences if each.drift] == ["monitor"]
+    assert not any(each.element for each in found.commands)
 
 
 def test_musterd_cannot_move_a_cluster_whose_spec_does_not_ask_for_it(old):
-    assert compare(old.host(), params(old, editions.KEY, "address")).commands == ()
+    assert compare(old.host(), params(old, agent_sets.KEY, "address")).commands == ()
 
 
 def test_the_move_replaces_the_agents_without_stopping_the_old_ones(old):
@@ -78,9 +151,9 @@ def test_the_move_replaces_the_agents_without_stopping_the_old_ones(old):
         ("--resource", PRIVIP),
         ("stop-orphan-resources", "--delete"),
     ]
-    assert any(f"{attributes.EDITION}=2" in each.argv for each in found.commands)
+    assert any(f"{attributes.MARK}=6" in each.argv for each in found.commands)
     assert not any(each.drift for each in found.differences)
-    assert found.unfollowed == (editions.KEY,)
+    assert found.unfollowed == (agent_sets.KEY,)
 
 
 def test_agents_are_replaced_before_a_fence_device_is_added(old):
@@ -91,8 +164,8 @@ def test_agents_are_replaced_before_a_fence_device_is_added(old):
         return RunResult(0, "", "") if is_swap else host.run(argv, **options)
 
     change_spec(old, SECOND_DEVICE)
-    set_edition(old, 2)
-    asked, host, written = params(old, editions.KEY, "stonith", "fencing.level"), old.host(), []
+    set_edition(old, 6)
+    asked, host, written = params(old, agent_sets.KEY, "stonith", "fencing.level"), old.host(), []
     digest = compare(host, asked).digest
     with failed(PLAN_INCOMPLETE):  # the replacements are only recorded
         apply(replace(host, run=run), ApplyParams(asked, digest, restart=False))
@@ -100,7 +173,7 @@ def test_agents_are_replaced_before_a_fence_device_is_added(old):
     assert f'devices="second,{DEVICE}"' in old.live
 
 
-def test_edition_change_keeps_manual_changes(old):
+def test_the_move_keeps_manual_changes(old):
     by_hand(old, "resource defaults update resource-stickiness=7 failure-timeout=1h")
     found = moving(old)
     drift = {each.place.name for each in found.differences if each.drift}
@@ -109,27 +182,9 @@ def test_edition_change_keeps_manual_changes(old):
     assert not any(word.startswith(tuple(drift)) for word in words)
 
 
-def test_the_move_to_edition_3_removes_the_derived_failure_timeouts(tmp_path):
-    node = FakeMember(tmp_path / "node")
-    slow = 'operations = { monitor = { interval = "10min" } }\n'
-    node.paths.spec.write_text(node.paths.spec.read_text() + SERVICE + slow)
-    set_edition(node, 2)
-    run_cluster(node)
-    node.paths.cib.write_text(node.live)
-    set_edition(node, 3)
-    found = compare(node.host(), params(node, editions.KEY))
-    changes = {(each.place.owner, each.place.name): each.wanted for each in found.differences}
-    assert changes == {
-        ("", attributes.EDITION): "3",
-        ("", "failure-timeout"): "",
-        ("web", "failure-timeout"): "",
-    }
-    assert not any(each.drift for each in found.differences)
-
-
 @pytest.mark.parametrize(
     ("before", "after", "standard"),
-    [(2, 3, "ocf"), (3, 2, "systemd"), (2, 4, "ocf")],
+    [(2, 3, "ocf"), (6, 2, "systemd"), (2, 6, "ocf")],
 )
 def test_units_of_a_group_change_their_agent_together(tmp_path, before, after, standard):
     node = FakeMember(tmp_path / "node")
@@ -138,34 +193,39 @@ def test_units_of_a_group_change_their_agent_together(tmp_path, before, after, s
     node.paths.spec.write_text(node.paths.spec.read_text() + text)
     set_edition(node, before)
     run_cluster(node)
-    node.paths.cib.write_text(node.live)
+    migrate(node)
     by_hand(node, "resource meta web priority=7")
     set_edition(node, after)
-    request = params(node, editions.KEY)
+    request = params(node, agent_sets.KEY)
     found, swapped = compared(Snapshot(node.host(), request.configure.identity), request)
     assert [each.element for each in found.commands if each.element] == [GROUP]
-    assert [each.place.name for each in found.differences if each.drift] == ["priority"]
+    drift = [each.place for each in found.differences if each.drift]
+    # The played pcs gives Pacemaker's own agent no start and stop.
+    assert [each.name for each in drift if after > 2 or not each.operation] == ["priority"]
     for name in ("web", "cache"):
         assert agent_swap.element(swapped, name).get("class") == standard
 
 
-def test_the_move_to_edition_4_changes_only_timeouts_that_nobody_set(tmp_path):
+def test_a_unit_with_musters_agent_gets_the_defaults_that_nobody_has_changed(tmp_path):
     node = FakeMember(tmp_path / "node")
     unit = SERVICE.replace("ocf:heartbeat:Dummy", "systemd:nginx")
     node.paths.spec.write_text(node.paths.spec.read_text() + unit)
-    set_edition(node, 3)
+    set_edition(node, 1)
     run_cluster(node)
-    node.paths.cib.write_text(node.live)
     root = ElementTree.fromstring(node.live)
-    manual = {"name": "start", "interval": "0s", "timeout": "7s"}
-    ElementTree.SubElement(root.find(".//primitive[@id='web']/operations"), "op", manual)
+    operations = root.find(".//primitive[@id='web']/operations")
+    operations[:] = read_cib("web-1").find(".//primitive[@id='nginx']/operations")
+    operations.find("op[@name='start']").set("timeout", "7s")
     node.live = ElementTree.tostring(root, encoding="unicode")
-    set_edition(node, 4)
-    request = params(node, editions.KEY)
-    found, _ = compared(Snapshot(node.host(), request.configure.identity), request)
-    assert {" ".join(each.argv) for each in found.commands} == {
-        f"resource defaults update {attributes.EDITION}=4",
-        "resource update web op stop interval=0s timeout=990s",
+    migrate(node)
+    found = plan_move(node)
+    assert {
+        (str(each.place.operation), each.wanted, each.drift)
+        for each in found.differences
+        if each.place and each.place.owner == "web"
+    } == {
+        *(("monitor", "2s", False), ("monitor", "100s", False)),
+        *(("stop", "990s", False), ("start", "990s", True)),
     }
 
 
@@ -182,7 +242,7 @@ def test_the_new_agent_keeps_the_position_and_a_disabled_state(old):
     [built] = old.paths.state.glob("cib-*.xml")
     spec = old.host().settings(params(old).configure.tags).spec
     swap = agent_swap.planned(
-        cib.parse(old.live), cib.parse(built.read_text()), spec, {editions.KEY}
+        cib.parse(old.live), cib.parse(built.read_text()), spec, {agent_sets.KEY}
     )
     members = agent_swap.element(swap.after, GROUP).findall("primitive")
     assert [each.get("type") for each in members] == ["awsaddress", "Dummy"]
@@ -210,6 +270,6 @@ def test_replacement_keeps_a_role_that_changes_during_the_apply(old, changed, sh
     with pytest.raises(HelperError):
         apply(
             replace(host, run=run),
-            ApplyParams(params(old, editions.KEY), plan.digest, restart=False),
+            ApplyParams(params(old, agent_sets.KEY), plan.digest, restart=False),
         )
     assert roles == [role]
