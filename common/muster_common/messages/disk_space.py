@@ -104,7 +104,7 @@ _BY_HAND = "To give the node up anyway, run `sudo pcs stonith fence {node}` on a
 DISK_HELD_OFF = Message(
     "disk-recovery-off",
     _KEEPS,
-    "this recovery is turned off, as it is by default before edition 4",
+    "this recovery is turned off, in the cluster or on a member that awaits its upgrade",
     f"set `muster-fence-on-disk-failure = true` in [resource-defaults] to turn it on. {_BY_HAND}",
     Severity.WARNING,
 )

@@ -5,8 +5,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from enum import StrEnum
 
-SWITCH = "muster-fence-on-disk-failure"  # resource default; true from `EDITION` on
-EDITION = 4
+SWITCH = "muster-fence-on-disk-failure"  # resource default; true if absent
 
 LOW, CRITICAL = 85, 97  # percent in use
 # A large file system has time left at these percentages, as long as this much is free.

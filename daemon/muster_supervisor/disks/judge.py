@@ -26,7 +26,7 @@ class Judge:
         self._host, self._tools = host, live.Tools(host.run, _TIMEOUT)
         self._version: dict[str, str] = {}
         self._predictions: dict[tuple[str, ...], Element] = {}
-        self._tested_at, self._device_responds = -inf, False
+        self._tests: dict[str, tuple[float, bool]] = {}  # node -> when, and if a device responded
 
     def verdicts(self, seen: Observation, peers: Mapping[int, Note]) -> tuple[Verdict, ...]:
         """Answer the peers' requests. Raises HelperError."""
@@ -43,7 +43,7 @@ class Judge:
                 case = rules.Case(
                     seen.name_of(peer), note.request, seen.ring, witnesses, cib, status
                 )
-                questions = partial(self._after_loss, case), partial(self._can_fence, cib)
+                questions = partial(self._after_loss, case), partial(self._can_fence, case)
                 answer = rules.judge(case, *questions) if seen.managed else DiskHold.OFF
                 verdicts.append(Verdict(peer, note.stamp, answer, tuple(witnesses)))
         return tuple(verdicts)
@@ -58,15 +58,15 @@ class Judge:
             self._predictions[key] = Element("cluster_status") if status is None else status
         return self._predictions[key]
 
-    def _can_fence(self, cib: Element) -> bool:
+    def _can_fence(self, case: rules.Case) -> bool:
         """A node that leaves and cannot be fenced would block the recovery of every resource."""
-        if fallback.is_enabled(cib):
+        if fallback.is_enabled(case.cib):
             return True
-        if self._host.monotonic() - self._tested_at >= _DEVICE_TESTED:
-            devices = cib.iterfind("configuration/resources//primitive[@class='stonith']")
-            self._device_responds = any(self._responds(each.get("id", "")) for each in devices)
-            self._tested_at = self._host.monotonic()
-        return self._device_responds
+        tested_at, responds = self._tests.get(case.node, (-inf, False))
+        if self._host.monotonic() - tested_at >= _DEVICE_TESTED:
+            responds = any(map(self._responds, rules.fence_devices(case.cib, case.node)))
+            self._tests[case.node] = self._host.monotonic(), responds
+        return responds
 
     def _responds(self, device: str) -> bool:
         try:

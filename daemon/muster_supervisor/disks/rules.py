@@ -4,14 +4,15 @@ Its healthy peers judge, because its own Pacemaker may be blocked and its CIB ou
 itself acts, because only it knows that the disk is still bad.
 """
 
-from collections.abc import Callable, Mapping, Set
+import re
+from collections.abc import Callable, Iterator, Mapping, Set
 from dataclasses import dataclass
 from xml.etree.ElementTree import Element
 
-from muster_common.model.disks import EDITION, SWITCH, DiskHold
+from muster_common.model.disks import SWITCH, DiskHold
 from muster_common.pacemaker import cib_reader, crm_mon
 from muster_common.pacemaker.placement import read_placement
-from muster_common.pacemaker.values import parse_boolean
+from muster_common.pacemaker.values import is_false, parse_host_map
 from muster_common.replicas.count import count
 from muster_common.replicas.model import ReplicaSet, ReplicaState
 from muster_common.safety import activity, holds, last_copy
@@ -46,8 +47,19 @@ class Case:
 
 def is_enabled(cib: Element) -> bool:
     """Return True if nodes with a bad disk are to be given up."""
-    switch = parse_boolean(cib_reader.defaults(cib).get(SWITCH, ""))
-    return cib_reader.stored_edition(cib) >= EDITION if switch is None else switch
+    return not is_false(cib_reader.defaults(cib).get(SWITCH, ""))
+
+
+def fence_devices(cib: Element, node: str) -> Iterator[str]:
+    """Yield the ids of the devices that may be able to fence a node (pacemaker-fenced(7))."""
+    for device in cib.iterfind("configuration/resources//primitive[@class='stonith']"):
+        options = cib_reader.pairs(device, "instance_attributes")
+        listed = re.findall(r"[^\s,;]+", options.get("pcmk_host_list", ""))
+        names = {*listed, *parse_host_map(options.get("pcmk_host_map", ""))}
+        check = options.get("pcmk_host_check", "static-list" if names else "none")
+        # fence_kdump always responds, but only waits for the message of a crashed kernel.
+        if device.get("type") != "fence_kdump" and (check != "static-list" or node in names):
+            yield device.get("id", "")
 
 
 def judge(

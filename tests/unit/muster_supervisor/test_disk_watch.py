@@ -20,13 +20,20 @@ from supervisor_host import ScriptedHost
 VOLUME = "/var/lib/muster-data"
 
 
+def device(name, agent="fence_aws", **options):
+    pairs = "".join(f'<nvpair name="{k}" value="{v}"/>' for k, v in options.items())
+    attributes = f"<instance_attributes>{pairs}</instance_attributes>"
+    return f'<primitive id="{name}" class="stonith" type="{agent}">{attributes}</primitive>'
+
+
 class Cluster:
     """Members 1 to `size`, named n1 and so on. They run no resource, and n1 is the DC."""
 
     def __init__(self, folder, size=3):
         self.now, self.folder, self.group = 1000.0, folder, []
         self.names = {number: f"n{number}" for number in range(1, size + 1)}
-        self.defaults, self.maintenance, self.device_code = {"muster-edition": 4}, "false", 0
+        self.defaults, self.maintenance, self.device_code = {}, "false", 0
+        self.devices, self.dissenters = device("f"), set()
         self.attributes, self.suspended, self.commands = set(), {}, []
         self.disks = {number: Disks(lambda: self.now) for number in self.names}
         self.duties, self.channels, self.due = {}, {}, {}
@@ -56,13 +63,16 @@ class Cluster:
         if argv[0] == "attrd_updater":
             change = self.attributes.discard if "--delete" in argv else self.attributes.add
             change((number, argv[1].removeprefix("--name=")))
-        outputs = {"cibadmin": self.cib, "crm_mon": self.status}
+        outputs = {"cibadmin": lambda: self.cib(number), "crm_mon": self.status}
         code = self.device_code if argv[0] == "stonith_admin" else 0
+        code |= any("broken" in word for word in argv)
         return RunResult(code, outputs.get(argv[0], str)(), "")
 
-    def cib(self):
-        pairs = "".join(f'<nvpair name="{k}" value="{v}"/>' for k, v in self.defaults.items())
-        return f"""<cib><configuration><resources><primitive id="f" class="stonith"/></resources>
+    def cib(self, number):
+        """A dissenter takes the recovery for off, as 0.6.0 does under a mark below 4."""
+        defaults = {SWITCH: "false"} if number in self.dissenters else self.defaults
+        pairs = "".join(f'<nvpair name="{k}" value="{v}"/>' for k, v in defaults.items())
+        return f"""<cib><configuration><resources>{self.devices}</resources>
         <rsc_defaults><meta_attributes>{pairs}</meta_attributes></rsc_defaults></configuration>
         <status><node_state uname="n1"><lrm><lrm_resource/></lrm></node_state></status></cib>"""
 
@@ -149,9 +159,9 @@ def test_disks_that_stall_together_may_stall_and_recover_apart(cluster, lag, dev
     [
         (lambda c: setattr(c, "maintenance", "true"), DiskHold.MAINTENANCE),
         (lambda c: setattr(c, "device_code", 1), DiskHold.FENCING),
-        (lambda c: c.defaults.update({"muster-edition": 3}), DiskHold.OFF),
+        (lambda c: c.dissenters.add(3), DiskHold.OFF),
         (lambda c: c.defaults.update({SWITCH: "false"}), DiskHold.OFF),
-        (lambda c: c.stop(3), DiskHold.QUORUM),  # or it runs an older release
+        (lambda c: c.stop(3), DiskHold.QUORUM),
         (lambda c: c.set([3], DATA, Outcome.FULL), DiskHold.QUORUM),
         (lambda c: c.set([2, 3], DATA, Outcome.UNKNOWN), DiskHold.NO_HEALTHY_PEER),
     ],
@@ -161,6 +171,28 @@ def test_node_with_a_stalled_disk_is_held(cluster, change, hold):
     cluster.set([1], ROOT, STALLED)
     cluster.run(120)
     assert (cluster.suspended, cluster.shown(2)["n1"].hold) == ({}, hold)
+
+
+@pytest.mark.parametrize(
+    ("other", "is_fenced"),
+    [
+        ("", False),
+        (device("dump", "fence_kdump"), False),
+        (device("others", pcmk_host_list="n2,n3 n10"), False),
+        (device("others", pcmk_host_map="n2:n1;n3:i-3"), False),
+        (device("others", pcmk_host_check="static-list"), False),
+        (device("own", pcmk_host_list="n2, n1"), True),
+        (device("own", pcmk_host_list="n2", pcmk_host_map="n1:i-1"), True),
+        (device("any", pcmk_host_map="n2:i-2", pcmk_host_check="none"), True),
+    ],
+    ids=range(8),
+)
+def test_node_leaves_only_if_a_device_that_can_fence_it_responds(cluster, other, is_fenced):
+    cluster.devices = device("broken", pcmk_host_map="n1:i-1") + other
+    cluster.set([1], ROOT, STALLED)
+    cluster.run(120)
+    assert bool(cluster.suspended) is is_fenced
+    assert is_fenced or cluster.shown(2)["n1"].hold == DiskHold.FENCING
 
 
 def test_approval_of_a_peer_that_has_fallen_silent_expires(cluster):
@@ -184,7 +216,6 @@ def test_pause_of_the_whole_machine_is_no_stall(cluster):
 @pytest.mark.parametrize("state", [STALLED, Outcome.READ_ONLY, Outcome.FAILED])
 def test_node_with_a_bad_root_disk_has_itself_fenced(tmp_path, size, state):
     cluster = Cluster(tmp_path, size)
-    cluster.defaults = {SWITCH: "true"}
     cluster.run(60)
     cluster.set([1], ROOT, state)
     cluster.run(GIVE_UP - 1)
