@@ -8,8 +8,6 @@ from pathlib import Path, PurePosixPath
 
 AGENT, AGENT_FILE = "ocf:muster:data", "/usr/lib/ocf/resource.d/muster/data"
 COPY_SUFFIX = "-copy"  # after the id of a directory's bind mount, that of this agent's primitive
-STRICT_EDITION = 5  # from then on, the suspicion of a loss suffices for a refusal
-WIDER_EDITION = 6  # it also acts on helper units, sessions and hidden files
 MOUNT_AGENT = "ocf:heartbeat:Filesystem"
 MOUNTS = "/mnt/muster"  # each shared disk or EFS file system is mounted below it, by its name
 OWN_PREFIX = ".muster-"  # of muster's own files on a store

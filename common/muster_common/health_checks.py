@@ -9,7 +9,7 @@ CHECK_AGENT = "ocf:muster:health"  # runs the check of a resource with another a
 INTERVAL = 2  # seconds, as are the following
 TIMEOUT = 2
 START_TIMEOUT = 100  # Pacemaker's recommendation for a unit
-# Of a unit's start and stop from edition 4 on: it leaves the decision to the unit's own timeouts.
+# Of a unit's start and stop: it leaves the decision to the unit's own timeouts.
 UNIT_TIMEOUT = 990
 STOP_WAIT = UNIT_TIMEOUT + 210  # for a command that waits until such a unit and its group have left
 KILL_AFTER = 3

@@ -70,18 +70,6 @@ def is_managed(resource: str) -> bool | None:
     return next((each.managed for each in resources if each.primitive == resource), None)
 
 
-def edition() -> int | None:
-    """Return the cluster's edition, None if Pacemaker does not answer."""
-    from xml.etree import ElementTree
-
-    from muster_common.pacemaker.cib_reader import stored_edition
-
-    try:
-        return stored_edition(ElementTree.fromstring(_run(*live.query_cib(local=True))))  # noqa: S314 - root's
-    except ElementTree.ParseError:
-        return None
-
-
 def publish(attribute: str, value: str) -> None:
     """Set a transient attribute of this node, if Pacemaker accepts it within a second."""
     _run(*live.publish(attribute, value), timeout=1)

@@ -41,7 +41,7 @@ def look(request: Request, cib: Element, inspector: Inspector) -> Reply:
     known = {identify(finding) for usage in first for finding in usage.findings}
     findings = (each for usage in second for each in usage.findings if identify(each) in known)
     files = files._replace(unconfirmed=tuple(x.unconfirmed for x in second if x.unconfirmed))
-    return Reply(Answer.DONE, files._replace(findings=layout.severity.apply(findings)).format())
+    return Reply(Answer.DONE, files._replace(findings=tuple(findings)).format())
 
 
 def describe(

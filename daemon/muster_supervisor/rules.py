@@ -185,8 +185,8 @@ def _has_left_while_pending(memory: Memory, seen: Observation) -> bool:
     """Return True if the peers may take this node for cleanly stopped, and start its resources.
 
     A new DC fences a node that it has never seen, and waits for one that is only in the ring. If
-    that one leaves before it has joined, only a placeholder gets it fenced, and peers of earlier
-    releases write none (ADR 91).
+    that one leaves before it has joined, only a placeholder gets it fenced, and a peer whose
+    supervisor does not run writes none (ADR 91).
     """
     if not (memory.is_pending and memory.standing.is_rejoining):
         return False

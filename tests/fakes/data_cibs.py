@@ -3,12 +3,11 @@
 from xml.etree.ElementTree import SubElement, fromstring
 
 from muster_common.pacemaker import data_ledger
-from muster_common.pacemaker.attributes import EDITION
 
 STORE = "/mnt/muster/d"
 
 
-def create_cib(*directories, services=("db",), is_running=True, edition=5, **options):
+def create_cib(*directories, services=("db",), is_running=True, **options):
     """Return a CIB whose services have these directories on the store `d`."""
     copies = {"d" + each.replace("/", "-") + "-copy": each for each in directories}
     cib = fromstring(
@@ -16,8 +15,6 @@ def create_cib(*directories, services=("db",), is_running=True, edition=5, **opt
         <constraints/></configuration><status><node_state uname="a"><lrm><lrm_resources/></lrm>
         </node_state></status></cib>"""
     )
-    defaults = SubElement(SubElement(cib.find("configuration"), "rsc_defaults"), "meta_attributes")
-    SubElement(defaults, "nvpair", name=EDITION, value=str(edition))
     for name in services:
         unit = {"class": "systemd", "type": name.removesuffix("-renamed")}
         SubElement(cib.find(".//resources"), "primitive", unit, id=name)

@@ -34,9 +34,9 @@ def drain(folder):
 class DataNode:
     """Node `a`. The service NAME has the directory `image / NAME`, and the resource `NAME-copy`."""
 
-    def __init__(self, folder, monkeypatch, edition=5):
+    def __init__(self, folder, monkeypatch):
         self.store, self.image, self.state = (fill(folder / x) for x in ("store", "srv", "run"))
-        self.cib, self.status = create_cib(services=(), edition=edition), "<crm_mon/>"
+        self.cib, self.status = create_cib(services=()), "<crm_mon/>"
         self.commands, self.exit_status = [], None
         self._patch, self._real_run = monkeypatch, process.run
         mount = SimpleNamespace(point=self.store, type="nfs4")
@@ -74,7 +74,7 @@ class DataNode:
         self.cib.find(".//crm_config").clear()
 
     def downgrade(self):
-        """Leave what release 0.4.0 stores."""
+        """Leave the first format: records with six fields, and no ledger."""
         self.forget_ledger()
         kept = ("path", "cluster", "source", "is_complete", "owners", "moving")
         for file in self.store.glob(".muster-*.json"):

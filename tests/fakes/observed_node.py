@@ -14,7 +14,6 @@ from html import escape
 from pathlib import Path
 from xml.etree.ElementTree import fromstring
 
-from cib_editions import with_edition
 from muster_common.host import processes
 from muster_common.host.paths import Paths
 from muster_common.host.runner import RunResult
@@ -64,7 +63,7 @@ class ObservedNode:
     def __init__(self):
         self.directories, self.local, self.holder = [], [], "a"
         self.agent = 'class="systemd" type="app"'
-        self.attributes, self.commands, self.edition = {}, [], 5
+        self.attributes, self.commands = {}, []
         self.process, self.began, self.now = None, 0.0, 0.0
         self.is_copying = False
         self.units, self.verified, self.transient = {}, [], {}
@@ -132,7 +131,7 @@ class ObservedNode:
         return {each.code: each.sentence for each in map(unconfirmed.describe, reports)}
 
     def stored_causes(self):
-        """Return the causes as release 0.5.0 reads them."""
+        """Return the causes in the first field of the attributes."""
         return [value.partition(":")[0] for value in self.attributes.values()]
 
     def look_for_drill(self, paths=()):
@@ -178,7 +177,7 @@ class ObservedNode:
             members.append(_DIRECTORY.format(index=index, store=STORE, directory=directory))
             members.append(_MOUNT.format(id=f"bind{index}", directory=directory))
         service = f'<primitive id="app" {self.agent}/>'
-        return with_edition(_CIB.format(members="".join(members), service=service), self.edition)
+        return _CIB.format(members="".join(members), service=service)
 
     def _show(self, unit):
         started = f"InactiveExitTimestampMonotonic={self.began * 1e6:.0f}"

@@ -4,7 +4,6 @@ from contextlib import contextmanager
 from dataclasses import replace
 from xml.etree import ElementTree
 
-from cib_editions import with_edition
 from muster.drill import document, health, plan
 from muster.drill.outages import Sample
 from muster.drill.plan import Facts, Request
@@ -56,18 +55,17 @@ class Played:
         tokens: storage -> the drill's token.
         asked: the verb and the node of each request for it.
         answers: verb -> a reply to give instead, or None for no reply.
-        old: the nodes whose release ignores such requests.
-        blind: those whose release takes them, but not `Verb.LOOK`.
+        old: the nodes whose supervisor ignores such requests.
         files: node -> the files that the service has open there.
         findings: node -> what a look there finds outside the store.
     """
 
-    def __init__(self, resources=WEB, constraints="", nodes="abc", own="c", edition=5):
+    def __init__(self, resources=WEB, constraints="", nodes="abc", own="c"):
         cib = (
             f"<cib><configuration><resources>{resources}</resources>"
             f"<constraints>{constraints}</constraints></configuration></cib>"
         )
-        self.cib = ElementTree.XML(with_edition(cib, edition))
+        self.cib = ElementTree.XML(cib)
         self.tops = {top.get("id"): top for top in self.cib.iterfind("configuration/resources/*")}
         self.nodes, self.own, self.time = nodes, own, 1_800_000_000.0
         self.places, self.down_until, self.back_at = dict.fromkeys(self.tops, "a"), 0.0, {}
@@ -76,7 +74,7 @@ class Played:
         self.reply, self.unreachable, self.held = kill_request.KILLED, False, set()
         self.disks, self.tokens = dict.fromkeys(nodes, "shared"), {}
         self.asked, self.answers, self.old = [], {}, ""
-        self.blind, self.files, self.findings = "", {node: ["/srv/data"] for node in nodes}, {}
+        self.files, self.findings = {node: ["/srv/data"] for node in nodes}, {}
         self.unconfirmed = ()
         self._samples = [Sample(self.time)]
 
@@ -195,11 +193,11 @@ class Played:
         request, disk = type(request).parse(request.format(0), 0), self.disks[node]
         if request.verb in self.answers:
             return self.answers[request.verb]
-        if request.verb is Verb.HELLO and node not in self.blind:
+        if request.verb is Verb.HELLO:
             return Reply(Answer.DONE, Verb.LOOK)
         if request.verb is Verb.LOOK:
             usage = self._look(node, request.paths)
-            return None if node in self.blind else Reply(Answer.DONE, usage.format())
+            return Reply(Answer.DONE, usage.format())
         if request.verb is Verb.WRITE:
             self.tokens[disk] = request.token
         elif request.verb is Verb.REMOVE:

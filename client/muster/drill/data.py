@@ -17,7 +17,7 @@ from muster_common.messages import drill as messages
 from muster_common.messages.message import Problem, Problems
 from muster_common.model import unconfirmed
 from muster_common.model.cluster import ClusterState
-from muster_common.model.local_data import LocalData, SeverityRule
+from muster_common.model.local_data import LocalData
 from muster_common.model.placement import ResourceState
 from muster_common.pacemaker import data_request, kill_request
 from muster_common.pacemaker.data_request import Answer, Reply, Request, Store, Verb
@@ -96,14 +96,10 @@ class Proof:
         stores: Sequence[Store],
         cluster: Members,
         waits: Callable[[Problem], None],
-        *,
-        severity: SeverityRule,
     ) -> None:
-        self._severity = severity
         self._stores, self._cluster, self._waits = stores, cluster, waits
         self._final = None if stores else Finding()  # nothing more is written or read
         self._primitives, self._files = primitives, continuity.Trail(service, stores)
-        self._observers: Collection[str] = ()  # the members that take `Verb.LOOK`
         self._unobserved: Problem | None = None
         self._warnings: dict[str, Problem] = {}
         self._unconfirmed: Problems = ()  # at the latest look
@@ -131,7 +127,6 @@ class Proof:
 
     def review(self, reports: Collection[LocalData]) -> Problem | None:
         """Take the supervisors' reports; return the first error, once. It ends the drill."""
-        reports = self._severity.apply(reports)
         warnings = elsewhere.find_warnings(reports, self._primitives)
         self._warnings |= {warning.what: warning for warning in warnings}
         errors = elsewhere.find_errors(reports, self._primitives)
@@ -196,7 +191,6 @@ class Proof:
             raise DataError(problem) from error
         if silent := sorted(set(members) - replies.keys()):
             self._final = Finding(problem=messages.DRILL_DATA_UNSUPPORTED(nodes=", ".join(silent)))
-        self._observers = {node for node in replies if Verb.LOOK in replies[node].detail.split()}
         return not silent
 
     def _look(self) -> Problem | None:
@@ -205,7 +199,7 @@ class Proof:
             return None
         node, reply = self._ask(Verb.LOOK)
         if reply.answer is Answer.DENIED:
-            self._unobserved = messages.DRILL_FILES_UNSUPPORTED(node=node)
+            self._unobserved = messages.DRILL_FILES_UNSUPPORTED(node=node, why=reply.detail)
             return None
         usage = FileUsage.parse(reply.detail, node) if reply.answer is Answer.DONE else None
         if usage is not None:
@@ -213,8 +207,7 @@ class Proof:
         if usage is None:
             why = "its reply is not understood" if reply.answer is Answer.DONE else reply.detail
             self._unobserved = messages.DRILL_FILES_UNSEEN(node=node, why=why)
-            if self._severity.is_strict:
-                self._final = Finding(problem=self._unobserved)
+            self._final = Finding(problem=self._unobserved)
         elif not self.review(usage.findings) and (problem := self._files.extend(node, usage)):
             self._final = Finding(Fate.LOST, problem)
         return self._final.problem if self._final else None
@@ -240,8 +233,6 @@ class Proof:
                 return node, Reply(Answer.DENIED, "a remote node has no supervisor")
             request = Request(verb, self._token, node, names)
             if verb is Verb.LOOK:
-                if node not in self._observers:
-                    return node, Reply(Answer.DENIED)
                 request = request._replace(resources=self._primitives, paths=self._files.paths)
             replies = self._await(request, [node], kill_request.VALID + data_request.PATIENCE)
         except ClientError as error:

@@ -2,7 +2,7 @@
 
 import hashlib
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from enum import StrEnum
 from xml.etree.ElementTree import Element
 
@@ -15,10 +15,8 @@ from muster_common.health_checks import COMMAND, TCP, Target
 from muster_common.messages import drill as messages
 from muster_common.messages.message import Problem, Problems
 from muster_common.model.cluster import ClusterState
-from muster_common.model.local_data import SeverityRule
 from muster_common.pacemaker.data_request import Store, stores
 from muster_common.pacemaker.failure_options import Configuration
-from muster_common.safety import local_data
 
 _RESTARTS = {"restart", "restart-container", "demote"}  # values of on-fail
 
@@ -100,7 +98,6 @@ class Plan:
         noticing: seconds that a monitor may need to notice the kill.
         stores: where the service keeps data that moves with it.
         primitives: the ids of the service's.
-        severity: of the reports about files that would stay behind.
     """
 
     cluster: str
@@ -115,7 +112,6 @@ class Plan:
     noticing: float = 0.0
     stores: tuple[Store, ...] = ()
     primitives: tuple[str, ...] = ()
-    severity: SeverityRule = field(default_factory=SeverityRule)
 
     @property
     def name(self) -> str:
@@ -186,7 +182,6 @@ def make(facts: Facts, request: Request, service: Service | None, to: Trusted | 
         noticing=Configuration(facts.cib).monitor_cycle(killed),
         stores=tuple(one for one in stores(facts.cib) if service and one.resource in service.ids),
         primitives=tuple(each.get("id", "") for each in service.primitives) if service else (),
-        severity=local_data.read_rule(facts.cib),
     )
     return replace(plan, notes=tuple(_notes(plan, facts)))
 
@@ -227,8 +222,7 @@ def _of_service(
 
 
 def _notes(plan: Plan, facts: Facts) -> Iterator[Problem]:
-    reports = plan.severity.apply(facts.state.local_data)
-    if errors := elsewhere.find_errors(reports, plan.primitives):
+    if errors := elsewhere.find_errors(facts.state.local_data, plan.primitives):
         yield messages.DRILL_WILL_FAIL(why=errors[0].what)
     if plan.probe.kind == services.NONE:
         yield messages.DRILL_NO_CLIENT()

@@ -148,12 +148,7 @@ class Drill:
         self._plan, self._cluster, self._listener, self._timeout = plan, cluster, listener, timeout
         self.record = Record(cluster.now())
         self._proof = data.Proof(
-            plan.service,
-            plan.primitives,
-            plan.stores,
-            cluster,
-            listener.waits,
-            severity=plan.severity,
+            plan.service, plan.primitives, plan.stores, cluster, listener.waits
         )
         self._placement = plan.before.placement
         self._is_stopped = False

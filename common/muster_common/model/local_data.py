@@ -4,19 +4,18 @@ Each is a permanent node attribute, so it outlasts a failover and a reboot as th
 """
 
 import hashlib
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from enum import StrEnum
 from typing import NamedTuple
 from urllib.parse import quote, unquote
 
-from muster_common.data_directories import STRICT_EDITION
 from muster_common.pacemaker.attributes import LOCAL_DATA
 
 _LONGEST_TIME = 12  # digits
 
 
 class Cause(StrEnum):
-    """What was seen. All but `BESIDE` are errors, unless the report is advisory."""
+    """What was seen. All but `BESIDE` are errors."""
 
     BESIDE = "beside"  # it also writes there
     DATABASE = "database"  # it updates an open file there in place
@@ -47,7 +46,6 @@ class LocalData(NamedTuple):
             has no directory of its own.
         example: the node's path of a file; for `OF_MOUNTS`, of what is in use instead.
         since: the start of the first run that wrote there, in seconds since 1970.
-        is_advisory: `SeverityRule` makes it a warning, despite its cause.
     """
 
     node: str
@@ -57,12 +55,11 @@ class LocalData(NamedTuple):
     example: str
     since: int
     is_in_container: bool = False
-    is_advisory: bool = False
 
     @property
     def is_error(self) -> bool:
         """Whether the service would lose its state with this node."""
-        return self.cause is not Cause.BESIDE and not self.is_advisory
+        return self.cause is not Cause.BESIDE
 
     @property
     def name(self) -> str:
@@ -74,32 +71,8 @@ class LocalData(NamedTuple):
     def value(self) -> str:
         """The attribute's value. A later release may append fields."""
         place = "container" if self.is_in_container else "node"
-        rest = (self.resource, self.directory, self.example, str(self.since), place)
-        # Release 0.5.0 takes the severity from the first field.
-        fields = (Cause.BESIDE, *rest, self.cause) if self.is_advisory else (self.cause, *rest)
+        fields = (self.cause, self.resource, self.directory, self.example, str(self.since), place)
         return ":".join(map(_quote, fields))
-
-
-class SeverityRule(NamedTuple):
-    """Before edition 5, a guess about a resource without `data` is a warning.
-
-    Readers apply it too: the report's node may be offline, or have release 0.5.0.
-    """
-
-    edition: int = STRICT_EDITION
-    data_users: frozenset[str] = frozenset()
-
-    @property
-    def is_strict(self) -> bool:
-        """Whether the edition lets a mere doubt about a service's files stop planned work."""
-        return self.edition >= STRICT_EDITION
-
-    def apply(self, marks: Iterable[LocalData]) -> tuple[LocalData, ...]:
-        """Return the reports with their severity in this cluster."""
-        return tuple(mark._replace(is_advisory=self._is_advisory(mark)) for mark in marks)
-
-    def _is_advisory(self, mark: LocalData) -> bool:
-        return mark.cause in _GUESSES and not (self.is_strict or mark.resource in self.data_users)
 
 
 def parse_attributes(nodes: Mapping[str, Mapping[str, str]]) -> tuple[LocalData, ...]:
@@ -118,10 +91,10 @@ def _parse(node: str, value: str) -> LocalData:
     is_time = since.isascii() and since.isdecimal() and len(since) <= _LONGEST_TIME
     known = Cause(cause) if cause in set(Cause) and is_time else Cause.UNKNOWN
     seconds = int(since) if is_time else 0
-    mark = LocalData(node, resource, known, directory, example, seconds, place == "container")
+    # A guess may be stored as `beside`, with its real cause appended. It is an error all the same.
     if known is Cause.BESIDE and guess in _GUESSES:
-        return mark._replace(cause=Cause(guess), is_advisory=True)
-    return mark
+        known = Cause(guess)
+    return LocalData(node, resource, known, directory, example, seconds, place == "container")
 
 
 def _quote(text: str) -> str:

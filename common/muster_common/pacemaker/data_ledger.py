@@ -145,7 +145,7 @@ def read(cib: Element) -> dict[str, LedgerEntry]:
 
 
 def read_with_running(cib: Element) -> dict[str, LedgerEntry]:
-    """Return the entries, and one for each directory that release 0.4.0 has started."""
+    """Return the entries, and one for each directory that runs without an entry."""
     started = {
         resource.get("id")
         for resource in cib.iterfind("status/node_state/lrm/lrm_resources/lrm_resource")

@@ -25,10 +25,7 @@ _LONGEST = 300  # characters of an error in a reply
 
 
 class Verb(StrEnum):
-    """What is asked. All members answer `HELLO`, which shows that their release has this.
-
-    Those that take `LOOK` name it in the detail of that reply; release 0.4.0 does not.
-    """
+    """What is asked. All members answer `HELLO`, and name `LOOK` in the detail of that reply."""
 
     HELLO = "hello"
     WRITE = "write"

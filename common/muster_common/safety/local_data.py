@@ -5,10 +5,9 @@ from xml.etree.ElementTree import Element
 
 from muster_common.messages import local_data as messages
 from muster_common.messages.message import Problem
-from muster_common.model.local_data import Cause, LocalData, SeverityRule, parse_attributes
+from muster_common.model.local_data import Cause, LocalData, parse_attributes
 from muster_common.model.placement import ClusterResource
-from muster_common.pacemaker import data_ledger
-from muster_common.pacemaker.cib_reader import pairs, stored_edition
+from muster_common.pacemaker.cib_reader import pairs
 from muster_common.pacemaker.transition import Action
 from muster_common.safety import moves
 from muster_common.safety.last_copy import Request
@@ -18,15 +17,7 @@ def read(cib: Element) -> tuple[LocalData, ...]:
     """Return the reports of all nodes. Unlike crm_mon, the CIB has those of offline nodes."""
     nodes = cib.iterfind("configuration/nodes/node")
     attributes = {node.get("uname", ""): pairs(node, "instance_attributes") for node in nodes}
-    return read_rule(cib).apply(parse_attributes(attributes))
-
-
-def read_rule(cib: Element) -> SeverityRule:
-    """Return what decides the severity of reports in this cluster."""
-    if cib.find("configuration/resources/*") is None:  # then it does not show who has `data`
-        return SeverityRule()
-    users = (user for each in data_ledger.read_bindings(cib).values() for user in each.users)
-    return SeverityRule(stored_edition(cib), frozenset(users))
+    return parse_attributes(attributes)
 
 
 def objection(

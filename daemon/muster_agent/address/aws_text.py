@@ -3,8 +3,8 @@
 That agent reports success although Route 53 has refused its change. During a start, this command
 therefore repeats the change, and finally ends the agent, so that the start fails.
 
-From edition 2 on, Pacemaker ignores the agent's probes. It then takes a failed one for "running",
-and does not call off a start on another node. This command corrects both.
+Where Pacemaker is told to ignore the agent's probes, it takes a failed one for "running", and does
+not call off a start on another node. This command corrects both.
 """
 
 import os
@@ -42,7 +42,7 @@ def main() -> int:
         if status == 0:
             return 0
     print(error, file=sys.stderr)
-    # The failed start of a critical member, as in edition 1, would move its working group.
+    # The failed start of a critical member would move its working group.
     if ocf.parameter("CRM_meta_critical") == "false":
         syslog.syslog(syslog.LOG_ERR, f"{ocf.resource()} cannot start: {' '.join(error.split())}")
         _end_agent()

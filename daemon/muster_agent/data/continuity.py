@@ -44,16 +44,6 @@ def is_entry_unused(entry: LedgerEntry) -> bool:
     return known is not None and bool(known.image or not entry.names) and is_unused(root, known)
 
 
-def is_drained(store: str, place: str) -> bool:
-    """Return True if this node has the store mounted, and sees a recorded directory empty."""
-    known = record.read(record.file_of(root := Path(store).resolve(), place))
-    return (
-        known is not None
-        and known.folder(root).is_dir()
-        and not list_entries(known.folder(root), 1)
-    )
-
-
 @dataclass(frozen=True)
 class Continuity:
     """One directory, before its start.
@@ -64,8 +54,6 @@ class Continuity:
         ledger: the cluster's entries, by directory.
         configured: all the cluster's bindings.
         has_run: the service has run in this cluster.
-        is_strict: the edition also refuses where a loss is only suspected.
-        refuses_remnants: the edition takes hidden entries alone for no data.
         is_mounted: the store's files hide the node's own.
     """
 
@@ -74,9 +62,7 @@ class Continuity:
     ledger: Mapping[str, LedgerEntry]
     configured: Collection[Binding]
     has_run: bool
-    is_strict: bool = True
     is_mounted: bool = False
-    refuses_remnants: bool = False
 
     def find_objection(self) -> Problem | None:
         """Return why the start needs a request, None if it does not."""
@@ -88,8 +74,7 @@ class Continuity:
                 return self._describe(messages.PATH_EMPTIED)
             if self._entry is None or self._entry.is_at(self.binding):
                 return None
-        is_guarded = self.refuses_remnants and not self.binding.may_be_empty
-        if is_guarded and known is not None and is_remnant(self._root, known):
+        if known is not None and not self.binding.may_be_empty and is_remnant(self._root, known):
             return self._describe(messages.PATH_EMPTIED)
         if other := self._find_predecessor():
             return self._describe(messages.PATH_HAS_PART, found=other)
@@ -135,7 +120,7 @@ class Continuity:
         return entry
 
     def _has_moved_unnoticed(self, entry: LedgerEntry) -> bool:
-        """A member with 0.4.0 writes a record for a new place, but does not update the ledger."""
+        """A record without `directory` was written without an update of the ledger."""
         if self.known is None or self.known.directory or not self.known.is_complete:
             return False
         if entry.store != self.binding.store or self.known.cluster != self.binding.cluster:
@@ -159,7 +144,7 @@ class Continuity:
     def _is_own(self, known: Record) -> bool:
         if known.directory:
             return known.directory == self.binding.directory
-        # A record of 0.4.0 names only its place.
+        # Without `directory`, a record names only its place.
         is_unmoved = self._entry is None or self._entry.is_at(self.binding)
         return is_unmoved or known.path == self.binding.directory
 
@@ -167,7 +152,7 @@ class Continuity:
         """Return another directory whose files are at the place, and would hide this new one's."""
         if self.known is None or self._entry is not None:
             return ""
-        # A record of 0.4.0 does not name it, but its resources stay until `--prune`.
+        # If the record has no `directory`, that one's resources show it: they stay until `--prune`.
         place = (self.binding.store, self.binding.place)
         sharing = (each.directory for each in self.configured if (each.store, each.place) == place)
         others = {self.known.directory} if self.known.directory else set(sharing)
@@ -180,24 +165,6 @@ class Continuity:
         clusters = {"", self.binding.cluster}
         return (each for each in self._records if each.is_complete and each.cluster in clusters)
 
-    def _has_data(self, known: Record) -> bool:
-        return not (
-            is_unused(self._root, known)
-            or self._is_drained(self.binding.store, known.path, [self._local_names])
-        )
-
-    def _is_drained(self, store: str, place: str, references: Collection[Names]) -> bool:
-        """Its files may also have been moved or restored to a place that nothing mounts."""
-        return not self.is_strict and is_drained(store, place) and not self._search(references)
-
-    def _is_renamed(self, entry: LedgerEntry, references: Collection[Names]) -> bool:
-        """The names of a spool change, so they cannot show that these are its files."""
-        if self.is_strict or self.known is not None or not self._names:
-            return False
-        former = (each for each in self._records if each.path == entry.place)
-        is_gone = any(not each.folder(self._root).exists() for each in former)
-        return is_gone and not self._suggest(references)
-
     def _find_former(self) -> tuple[str, list[Names]] | None:
         """Return where the directory has had data, and what is known of its names."""
         if (entry := self._entry) is not None:
@@ -206,14 +173,11 @@ class Continuity:
             samples = [Names(entry.names), Names(entry.earlier_names)]
             if entry.is_at(self.binding):
                 return _REPLACED, samples
-            if self._is_drained(entry.store, entry.place, samples) or self._is_renamed(
-                entry, samples
-            ):
-                return None
             present = likeness.read_names(Path(entry.store, entry.place.lstrip("/")))
             return entry.where, [*samples, present]
         for each in self._list_complete():
-            if (each.directory or each.path) == self.binding.directory and self._has_data(each):
+            is_former = (each.directory or each.path) == self.binding.directory
+            if is_former and not is_unused(self._root, each):
                 where = data_ledger.describe(self.binding.store, each.path)
                 return where, [likeness.read_names(each.folder(self._root))]
         return None
@@ -221,8 +185,7 @@ class Continuity:
     def _compare_with(self, former: str, remembered: list[Names]) -> Problem | None:
         references = [each for each in (*remembered, self._local_names) if each]
         if self._names:
-            is_comparable = any(references if self.is_strict else remembered)
-            is_alike = not is_comparable or likeness.score(self._names, references)
+            is_alike = not references or likeness.score(self._names, references)
             if is_alike and not self._find_closer(references):
                 return None
         message = messages.FILES_DIFFER if self._names else messages.FILES_MISSING
@@ -241,34 +204,23 @@ class Continuity:
             else:  # nothing says whose it is
                 is_left = each.path not in places and not self._names
                 is_left &= not self.has_run or bool(self.binding.path)
-                is_left &= self.is_strict or self._resembles_image(each)
-            if is_left and self._has_data(each):
+            if is_left and not is_unused(self._root, each):
                 yield self._describe(messages.FILES_LEFT_BEHIND, found=each.path)
-
-    def _resembles_image(self, known: Record) -> bool:
-        """Other files may be those of a service that has been removed."""
-        names = likeness.read_names(known.folder(self._root))
-        return bool(likeness.score(names, [self._local_names]))
 
     def _find_overlooked(self) -> Problem | None:
         """At a first use, a volume or a backup with the service's files must not look new."""
         references = [self._local_names]
         if self._names:
-            hides_files = self.is_strict or not self._local_names <= self._names
-            if hides_files and (part := self._find_only_part()):
+            if part := self._find_only_part():
                 return self._describe(messages.PATH_HAS_PART, found=part)
             if closer := self._find_closer(references):
                 return self._describe(messages.PATH_BESIDE_FILES, found=closer)
-            is_first_use = self.known is None and not (
-                self._entry and self._is_renamed(self._entry, references)
-            )
-            has_own_files = self.has_run and is_first_use and bool(self._local_names)
+            has_own_files = self.has_run and self.known is None and bool(self._local_names)
             if has_own_files and not likeness.score(self._names, references):
                 return self._describe(messages.FILES_DIFFER, former=_OWN_DISK)
             return None
         if self.binding.path:
-            is_suspect = not self.has_run and (self.is_strict or any(self._root.glob(RESTORES)))
-            example = found = self._search(references) if is_suspect else ""
+            example = found = "" if self.has_run else self._search(references)
         else:
             own = {each.path.split("/")[1] for each in self._records}
             others = {each.name for each in list_entries(self._root, _COMPARED)} - own
@@ -291,13 +243,11 @@ class Continuity:
     def _find_closer(self, references: Collection[Names]) -> str:
         """Return a path above or below the place that has more of the service's files."""
         own = likeness.score(self._names, references)
-        if own and not self.is_strict:  # the others may be its own backups
-            return ""
         above = (each for each in self._target.parents if each.is_relative_to(self._root))
         if not own and (nested := self._find_restored(self._target)):
             return nested
         namesake = self._target / Path(self.binding.directory).name
-        is_clue = self.is_strict and not any(references) and namesake.name != self._target.name
+        is_clue = not any(references) and namesake.name != self._target.name
         if is_clue and list_entries(namesake, 1):
             return self._to_place(namesake)
         relatives = (*((x, likeness.read_names(x)) for x in above), *likeness.search(self._target))

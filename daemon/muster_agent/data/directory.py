@@ -31,7 +31,7 @@ from muster_common.errors import AgentError
 from muster_common.host import mount_points, mounts
 from muster_common.messages import data as messages
 from muster_common.messages.message import Problem
-from muster_common.pacemaker import cib_reader, data_ledger, data_request
+from muster_common.pacemaker import data_ledger, data_request
 from muster_common.pacemaker.data_ledger import Binding, LedgerEntry
 
 FSTAB = Path("/etc/fstab")
@@ -110,7 +110,7 @@ class Directory:
             known.has_visible_files |= disabled_data.had_visible_files(self.binding.directory)
             known.accounts = owners.merge_accounts(known)
             has_files = self._has_files or disabled_data.had_files(self.binding.directory)
-            if has_files and not self.binding.may_be_empty and is_strict(self._try_cib()):
+            if has_files and not self.binding.may_be_empty:
                 known.has_files = AT_STOP
             is_noted = asdict(known) == stored
             older_copy.advance(known)
@@ -233,9 +233,7 @@ class Directory:
     def _examine(self, known: Record | None, cib: Element) -> Continuity:
         entries, configured = data_ledger.read(cib), data_ledger.read_bindings(cib).values()
         has_run = len(cib) > 0 and bool(self.last_node())
-        start = Continuity(self.binding, known, entries, configured, has_run, is_strict(cib))
-        is_wider = cib_reader.stored_edition(cib) >= data_directories.WIDER_EDITION
-        return replace(start, refuses_remnants=is_wider)
+        return Continuity(self.binding, known, entries, configured, has_run)
 
     def _require_continuity(
         self, known: Record | None, *, is_mounted: bool = False
@@ -339,11 +337,6 @@ class Directory:
         return StoreRefusalError(
             messages.PATH_UNUSABLE(path=self._place, store=self.binding.store, why=why)
         )
-
-
-def is_strict(cib: Element) -> bool:
-    """Return True if the cluster's edition also refuses where a loss is only suspected."""
-    return cib_reader.stored_edition(cib) >= data_directories.STRICT_EDITION
 
 
 def _refusal(problem: Problem) -> AgentError:

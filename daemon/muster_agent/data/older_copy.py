@@ -37,7 +37,7 @@ def note_stop(binding: Binding, known: Record) -> None:
 
 def check_start(binding: Binding, known: Record, read_cib: Callable[[], Element]) -> None:
     """Report an older copy, unless `muster data` has restored it. It never fails a start."""
-    if not known.stamp:  # it is new, or an earlier release has written it
+    if not known.stamp:  # a new record, or one without `stamp`
         advance(known)
         return
     with suppress(OSError, ValueError):

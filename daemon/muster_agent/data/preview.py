@@ -9,7 +9,7 @@ from functools import partial
 from xml.etree.ElementTree import Element
 
 from muster_agent.data import continuity, history
-from muster_agent.data.directory import Directory, is_strict
+from muster_agent.data.directory import Directory
 from muster_common import process
 from muster_common.messages.data import PREPARATION_FAILED
 from muster_common.messages.message import Problem
@@ -35,11 +35,7 @@ def examine(query: StoreQuery, cib: Element) -> StoreReply:
     problems = {each.directory: _ask(Directory.preview, each, cib) for each in query.starts}
     return StoreReply(
         {directory: problem for directory, problem in problems.items() if problem is not None},
-        tuple(
-            name
-            for name in query.leaves
-            if name in entries and _is_unused(entries[name], may_be_drained=not is_strict(cib))
-        ),
+        tuple(name for name in query.leaves if name in entries and _is_unused(entries[name])),
     )
 
 
@@ -91,9 +87,8 @@ def _ask(
         return PREPARATION_FAILED(what=binding.directory, why=error)
 
 
-def _is_unused(entry: LedgerEntry, *, may_be_drained: bool = False) -> bool:
+def _is_unused(entry: LedgerEntry) -> bool:
     try:
-        is_drained = may_be_drained and continuity.is_drained(entry.store, entry.place)
-        return is_drained or continuity.is_entry_unused(entry)
+        return continuity.is_entry_unused(entry)
     except OSError:
         return False

@@ -8,8 +8,8 @@ from pathlib import Path
 from muster_common import atomic_files
 from muster_common.data_directories import OWN_PREFIX, record_file
 
-_REQUIRED = ("path", "cluster", "source", "is_complete", "owners", "moving")  # 0.4.0 has no others
-# A value of `has_files`, and no field: a start by 0.5.0 replaces it with True, as today's does.
+_REQUIRED = ("path", "cluster", "source", "is_complete", "owners", "moving")  # others may be absent
+# A value of `has_files`; the next start replaces it with True.
 AT_STOP = "at-stop"
 
 

@@ -57,7 +57,7 @@ def _validate_options(*, has_unit: bool) -> Check | None:
         raise ValueError("unit", "it is not the name of one unit")
     number("start_timeout", health_checks.START_TIMEOUT)
     number("kill_after", health_checks.KILL_AFTER)
-    if health_checks.is_off(ocf.parameter("health")):  # 0.3.0 stored `health = false` as a command
+    if health_checks.is_off(ocf.parameter("health")):  # a CIB may hold `health=false`
         return None
     return Check() if ocf.parameter("health") or not has_unit else None
 

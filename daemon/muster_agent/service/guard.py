@@ -70,11 +70,7 @@ def _is_emptied(directory: str) -> bool:
     if not data_directories.list_entries(Path(directory), 1):
         return True
     is_visible = data_directories.has_visible_entry(Path(directory))
-    if is_visible or not disabled_data.had_visible_files(directory):
-        return False
-    from muster_agent import cluster
-
-    return (cluster.edition() or 0) >= data_directories.WIDER_EDITION
+    return not is_visible and disabled_data.had_visible_files(directory)
 
 
 def find_unmounted(unit: str, key: str = unit_state.IS_MOUNTED) -> Problem | None:

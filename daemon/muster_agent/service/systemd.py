@@ -18,7 +18,7 @@ _PROPERTIES = (
     ",ExecStartPre,ExecStart,ExecStartPost,ExecStop,ExecStopPost,TimeoutStartUSec,TimeoutStopUSec"
     ",Restart,TriggeredBy,Triggers,ConsistsOf,Requires,BindsTo"
 )
-_ORDER = "50-muster.conf"  # 0.3.0 removes only this one, and a start guard looks for it
+_ORDER = "50-muster.conf"  # a start guard looks for this one
 # systemd applies drop-ins in the order of their names, whatever their folder.
 _NO_RESTART, _STOP_ONLY = "zzzz-muster.conf", "zzzz-stop-muster.conf"
 _ALL_DROP_INS = (_ORDER, _NO_RESTART, _STOP_ONLY)

@@ -86,7 +86,7 @@ def is_running(unit: Unit, check: Check | None, *, has_run: bool) -> bool:
         raise AgentError(messages.UNIT_NOT_RUNNING(unit=unit.name, state="dead"), ocf.ERR_GENERIC)
     if is_probe:
         return True
-    if not record_path().exists():  # a probe has found it running, or 0.3.0 has started it
+    if not record_path().exists():  # it was running before this agent took it over
         _take_control(unit, state, work)
     began = state.time("ActiveEnter")
     if check is None or (not has_run and check.run(unit.deadline)):

@@ -4,22 +4,19 @@ The agent itself sends SIGKILL only after half of its timeout, which some releas
 of /proc. On a busy node that exceeds the timeout, and the node is fenced.
 """
 
-import os
 import signal
 import sys
 import syslog
 import time
 from pathlib import Path
 
-from muster_agent import cluster, ocf
+from muster_agent import ocf
 from muster_agent.unmount import users
 from muster_common import process
 from muster_common.data_directories import MOUNTS
 from muster_common.host import mounts, processes
 
 _GRACE = 3.0  # seconds from SIGTERM to SIGKILL
-_BRIEF_EDITION = 5  # earlier ones wait for half of the stop's timeout, as the agent does
-_STOP_TIMEOUT = 60.0  # seconds, if Pacemaker passes none
 _PATIENCE = 5.0  # seconds after SIGKILL, after which the agent gets its turn
 _PAUSE = 0.1  # seconds between two attempts
 _FAILED = 32  # the exit status of umount(8)
@@ -50,7 +47,7 @@ def _release(mount: mounts.Mount) -> bool:
     """Return True once it is unmounted. Without any user, it makes one attempt."""
     sent: set[tuple[str, signal.Signals]] = set()
     current = users.find(mount)
-    kill_at = _choose_kill_time() if current else time.monotonic()
+    kill_at = time.monotonic() + (_GRACE if current else 0.0)
     while True:
         number = signal.SIGTERM if time.monotonic() < kill_at else signal.SIGKILL
         targets = [each for each in current if (each.key, number) not in sent]
@@ -65,17 +62,6 @@ def _release(mount: mounts.Mount) -> bool:
         if not sent or is_late or mount not in mounts.parse(mounts.read()):
             return False
         current = users.find(mount)
-
-
-def _choose_kill_time() -> float:
-    """The longer wait counts from the beginning of the stop, which may unmount several times."""
-    if (cluster.edition() or 1) >= _BRIEF_EDITION:
-        return time.monotonic() + _GRACE
-    live, now = processes.table(), time.monotonic()
-    callers = processes.lineage(live[os.getpid()], live)
-    stopping = (each for each in callers if each.has_variable("OCF_RESOURCE_TYPE=Filesystem"))
-    began = min((each.started for each in stopping), default=now)
-    return max(now + _GRACE, began + ocf.seconds("timeout", _STOP_TIMEOUT) / 2)
 
 
 def _send(targets: list[processes.Process], number: signal.Signals, point: Path) -> None:

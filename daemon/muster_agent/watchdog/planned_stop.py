@@ -16,6 +16,7 @@ from muster_common.pacemaker.attributes import SAVED_AT, STOPPING
 
 # Stops within this many seconds wait together, so that no resource moves to a node that only waits.
 _SIMULTANEOUS = 2.0
+_WITHDRAWAL = 60.0  # seconds for the others to withdraw, also across an election of the DC
 _TOOL = 10.0  # seconds
 _PAUSE = 0.25  # seconds
 
@@ -46,7 +47,7 @@ class PlannedStop:
         """
         corosync, began = self._corosync, time.monotonic()
         stops, has_woken = stop_rules.Stops(), False
-        while time.monotonic() - began < stops.timeout:
+        while time.monotonic() - began < _WITHDRAWAL:
             with suppress(MusterError, ConnectionError):
                 if not self._affects_watchdogs():
                     return frozenset()

@@ -11,10 +11,6 @@ from muster_common.pacemaker.attributes import STOPPING, UNARMED
 UNMANAGED = "Pacemaker is stopping, and may leave unmanaged resources running"
 NO_MAJORITY = "Pacemaker is stopping on too many members to leave a majority"
 
-# All in seconds.
-_WITHDRAWAL = 60.0  # for the others to withdraw, also across an election of the DC
-_SHUTDOWN = 1200.0  # longer than a unit's longest stop, shorter than systemd's limit for Pacemaker
-
 
 @dataclass(frozen=True)
 class Stops:
@@ -53,11 +49,6 @@ class Stops:
     def awaited(self) -> frozenset[int]:
         """The members that must disarm before another stop begins."""
         return self.armed if self.end_majority else frozenset()
-
-    @property
-    def timeout(self) -> float:
-        """The seconds to wait for them. An older release disarms only at the end of its stop."""
-        return _SHUTDOWN if self.awaited & self.shutting_down else _WITHDRAWAL
 
 
 def read(

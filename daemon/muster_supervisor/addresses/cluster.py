@@ -9,8 +9,6 @@ from muster_common.pacemaker import cib_reader, crm_mon
 from muster_common.pacemaker.attributes import BAN_PREFIX, MOVE_SWITCH
 from muster_common.pacemaker.values import is_false
 
-_EDITION = 3  # the first one that moves addresses
-
 
 @dataclass(frozen=True)
 class Address:
@@ -56,8 +54,6 @@ class View:
 
 def addresses(cib: Element) -> tuple[Address, ...]:
     """Return the addresses that are to be moved when they are unreachable."""
-    if cib_reader.stored_edition(cib) < _EDITION:
-        return ()
     defaults = cib_reader.defaults(cib)
     assigned = {
         cib_reader.pairs(each, "instance_attributes").get("secondary_private_ip")

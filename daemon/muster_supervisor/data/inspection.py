@@ -8,7 +8,6 @@ from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
-from muster_common.data_directories import WIDER_EDITION
 from muster_common.errors import HelperError
 from muster_common.host import processes, systemd
 from muster_common.host.paths import Paths
@@ -89,7 +88,7 @@ class Inspector:
                 if not (has_news or declared or tracker.verified) or not self.read_spec():
                     break
             if sighting is not None:
-                findings = tuple(self._judge(tracker, sighting, node, layout))
+                findings = tuple(self._judge(tracker, sighting, node))
                 report = sighting.unconfirmed if self._spec is not None else None
                 usages.append(Usage(name, sighting.on_store, findings, tracker.began, report))
         return usages
@@ -168,9 +167,7 @@ class Inspector:
             self._sweep, self._steps = Walk(_SWEEP), 0
         return [entry for entry in self._sweep.advance(_SWEEP_ENTRIES, admits) if entry.owner]
 
-    def _judge(
-        self, tracker: Tracker, sighting: Sighting, node: MountMap, layout: Layout
-    ) -> Iterator[LocalData]:
+    def _judge(self, tracker: Tracker, sighting: Sighting, node: MountMap) -> Iterator[LocalData]:
         service, began = tracker.service, int(tracker.began)
         mismatches = [*_compare_mounts(service, node), *sighting.mismatches]
         store = (
@@ -182,17 +179,13 @@ class Inspector:
         }
         # Files on the node outlast a wrong mount, so they go first. Any may be declared as local.
         for stray in sighting.strays if self._spec is not None else ():
-            findings[stray.directory] = self._report(
-                tracker, stray, rules.judge(stray, store), layout
-            )
+            findings[stray.directory] = self._report(tracker, stray, rules.judge(stray, store))
         return iter(findings.values())
 
-    def _report(self, tracker: Tracker, stray: Stray, cause: Cause, layout: Layout) -> LocalData:
+    def _report(self, tracker: Tracker, stray: Stray, cause: Cause) -> LocalData:
         is_guess = stray.is_indirect or (stray.is_unattributed and stray.is_far)
         if cause is Cause.STORE_UNUSED and is_guess and tracker.is_confirmed:
             cause = Cause.BESIDE  # the service is known to use its store, if only to read
-        if stray.is_indirect and layout.severity.edition < WIDER_EDITION:
-            cause = Cause.BESIDE
         resource, since = tracker.service.resource, int(tracker.began)
         return LocalData(
             self._node, resource, cause, stray.directory, stray.path, since, stray.is_in_container

@@ -8,10 +8,9 @@ from xml.etree.ElementTree import Element
 from muster_common import data_directories, postgresql_options
 from muster_common.host import mounts
 from muster_common.host.mounts import Mount
-from muster_common.model.local_data import Cause, SeverityRule
+from muster_common.model.local_data import Cause
 from muster_common.pacemaker import data_ledger, kill_request
 from muster_common.pacemaker.cib_reader import pairs
-from muster_common.safety import local_data
 
 
 class StoredDirectory(NamedTuple):
@@ -49,7 +48,6 @@ class Layout(NamedTuple):
     services: dict[str, ObservedService]
     mount_points: frozenset[str]
     replicated: frozenset[str]
-    severity: SeverityRule = SeverityRule()
     units: frozenset[str] = frozenset()
 
 
@@ -76,8 +74,7 @@ def read_layout(cib: Element) -> Layout:
             ):
                 services[name] = ObservedService(name, unit, directories.get(name, ()))
     units = frozenset(map(kill_request.unit_of, cib.iterfind("configuration/resources//primitive")))
-    rule = local_data.read_rule(cib)
-    return Layout(services, frozenset(points - {""}), frozenset(replicated), rule, units)
+    return Layout(services, frozenset(points - {""}), frozenset(replicated), units)
 
 
 def _read_directories(cib: Element) -> dict[str, tuple[StoredDirectory, ...]]:

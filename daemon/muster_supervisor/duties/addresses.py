@@ -3,6 +3,7 @@
 from pathlib import Path
 from xml.etree.ElementTree import Element
 
+from muster_common.host import cluster_mark
 from muster_common.model.address_watch import AddressReport
 from muster_common.paths import CRM_MON_FILE
 from muster_common.safety.activity import Activities
@@ -62,7 +63,8 @@ class AddressWatch(Duty):
             addresses=watcher.report(before, self._addresses, self._view, host.wall())
         )
         if self._watcher is None:
-            if not (self._addresses or self._has_bans):
+            # Not `seen.managed`, which is false for as long as the first observation blocks.
+            if not ((self._addresses or self._has_bans) and cluster_mark.is_valid(host.paths)):
                 return EVERY
             name = self._tools.own_name()
             self._watcher = watcher.Watcher(

@@ -121,9 +121,7 @@ class DataWatch(Duty):
             self._looks[name] += 1
         attributes = crm_mon.node_attributes(status).get(node, {})
         present = {mark.name: mark for mark in parse_attributes({node: attributes})}
-        # Reports are merged by their evidence, which must outlast a change of the edition.
-        earlier = [mark._replace(is_advisory=False) for mark in present.values()]
-        wanted = self._review(earlier, usages, status, inspector) if present else {}
+        wanted = self._review(present.values(), usages, status, inspector) if present else {}
         is_unsettled = False
         for usage in usages:
             previous = self._previous.get(usage.resource, set())
@@ -136,7 +134,7 @@ class DataWatch(Duty):
                 elif finding.name in wanted or _has_room(finding, wanted.values()):
                     wanted[finding.name] = marks.merge(wanted.get(finding.name), finding)
         self._add_leftovers(wanted, status, node, inspector)
-        if self._publish(node, present, self._with_severity(wanted, present, status)):
+        if self._publish(node, present, wanted):
             self._left = []
         self._publish_unconfirmed(usages, attributes.get(UNCONFIRMED, ""))
         return is_unsettled
@@ -149,19 +147,6 @@ class DataWatch(Duty):
         reports = (self._unconfirmed[name] for name in sorted(self._unconfirmed))
         if (value := unit_reports.format_value(filter(None, reports))) != published:
             self._tools.run(live.publish(UNCONFIRMED, value or None))
-
-    def _with_severity(
-        self, wanted: Mapping[str, LocalData], present: Mapping[str, LocalData], status: Element
-    ) -> dict[str, LocalData]:
-        """A report keeps its severity while a first copy may be removing it, or it could return."""
-        rated = {mark.name: mark for mark in self._layout.severity.apply(wanted.values())}
-        for name, old in present.items():
-            service = self._layout.services.get(old.resource)
-            if service and old.is_advisory and rated.get(name) == old._replace(is_advisory=False):
-                running = {each.id for each in crm_mon.resources(status) if each.role == "Started"}
-                if any(entry.mount not in running for entry in service.directories):
-                    rated[name] = old
-        return rated
 
     def _add_leftovers(
         self, wanted: dict[str, LocalData], status: Element, node: str, inspector: Inspector

@@ -10,7 +10,7 @@ from muster_common.errors import HelperError
 from muster_common.model import retries
 from muster_common.model.retries import Outlook
 from muster_common.model.supervision import Fault, Remedy, Repair
-from muster_common.pacemaker import cib_reader, crm_mon, live, transition
+from muster_common.pacemaker import crm_mon, live, transition
 from muster_common.pacemaker.attributes import RETRIES
 from muster_common.pacemaker.failure_options import Configuration
 from muster_common.safety import activity
@@ -21,7 +21,6 @@ from muster_supervisor.observation import Observation
 from muster_supervisor.retry import cleanup, failures, objections, rules
 from muster_supervisor.retry.failures import Entry, Facts, Failure
 
-FIRST_EDITION = 3
 TIMEOUT = 30.0  # seconds for a tool
 ROUNDS = 4  # batches that the scheduler may refuse in one step
 RECHECK_PER_SECOND = 30.0  # a refusal is valid for longer where the scheduler is slow
@@ -125,8 +124,6 @@ class Retrier(Duty):
         return done
 
     def _facts(self, status: Element, cib: Element) -> Facts:
-        if cib_reader.stored_edition(cib) < FIRST_EDITION:
-            return Facts()
         return rules.with_restored(failures.read(status, cib, Configuration(cib)), self._deleted)
 
     def _may_clear(self) -> bool:

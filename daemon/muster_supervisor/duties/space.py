@@ -1,12 +1,9 @@
 """Keeps a failover possible on a full disk, and the cluster software from filling one."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from math import inf
 
-from muster_common.host import cluster_files
 from muster_common.model.disks import Filesystem, Trouble, shortages
-from muster_common.pacemaker.cib_reader import stored_edition
-from muster_supervisor import readers
 from muster_supervisor.duty import Duty
 from muster_supervisor.host import Host
 from muster_supervisor.observation import Observation
@@ -19,7 +16,6 @@ ROUND, SHORT_ROUND = 600.0, 60.0  # seconds between two looks at the quotas; dur
 FULL_BYTES, FULL_INODES = 8 * 1024**2, 64  # free
 # Free bytes below which the ring number goes to /run, and from which it returns.
 DIVERT, RETURN = 128 * 1024**2, 256 * 1024**2
-_QUOTAS_EDITION = 5  # in earlier ones they apply only to a file system that is nearly full
 
 
 class SpaceWatch(Duty):
@@ -48,15 +44,8 @@ class SpaceWatch(Duty):
         self._attempt(self._follow_ring_id)
         if seen.now - self._looked_at >= (SHORT_ROUND if self._was_short else ROUND):
             self._looked_at = seen.now
-            for line in quotas.enforce(self.host.paths, self._select_quotas()):
+            for line in quotas.enforce(self.host.paths):
                 self.host.log(f"space: {line}")
-
-    def _select_quotas(self) -> Iterator[quotas.Quota]:
-        cib = readers.xml(cluster_files.read(self.host.paths.cib) or b"")
-        is_permanent = cib is not None and stored_edition(cib) >= _QUOTAS_EDITION
-        for quota in quotas.QUOTAS:
-            if is_permanent or ((usage := self.host.usage(quota.folder)) and [*shortages(usage)]):
-                yield quota
 
     def _attempt(self, step: Callable[[], None]) -> None:
         try:

@@ -8,7 +8,7 @@ touched. hacluster owns some of the directories, so no link is followed.
 import os
 import re
 import stat
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from contextlib import ExitStack, suppress
 from typing import NamedTuple
 
@@ -48,9 +48,9 @@ QUOTAS = (
 MOST_FILES = 10_000  # of one kind
 
 
-def enforce(paths: Paths, quotas: Iterable[Quota] = QUOTAS) -> Iterator[str]:
+def enforce(paths: Paths) -> Iterator[str]:
     """Delete the oldest files and lines beyond each quota; yield a log line for each change."""
-    for quota in quotas:
+    for quota in QUOTAS:
         with suppress(OSError), ExitStack() as stack:  # not every system has every directory
             flags = os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW
             folder = os.open(paths.below(quota.folder), flags)

@@ -7,11 +7,10 @@ from typing import NamedTuple
 from xml.etree.ElementTree import Element
 
 from muster_common import health_checks
-from muster_common.data_directories import STRICT_EDITION
 from muster_common.host.unit_state import STOP_RESERVE, State
 from muster_common.model import unit_reports
 from muster_common.model.unit_reports import Report
-from muster_common.pacemaker import cib_reader, data_ledger, kill_request
+from muster_common.pacemaker import data_ledger, kill_request
 from muster_common.pacemaker.failure_options import Configuration
 
 STARTED_BY = ("TriggeredBy", "WantedBy", "RequiredBy", "UpheldBy", "BoundBy")
@@ -79,8 +78,6 @@ def _directories(cib: Element) -> dict[str, tuple[str, ...]]:
 
 def _find_filled(cib: Element) -> set[str]:
     """Return the directories that only their one service may empty."""
-    if cib_reader.stored_edition(cib) < STRICT_EDITION:
-        return set()
     bindings = data_ledger.read_bindings(cib).values()
     return {each.directory for each in bindings if len(each.users) == 1 and not each.may_be_empty}
 

@@ -24,7 +24,6 @@ def for_hello(facts: NodeFacts) -> NodeFacts:
         host=(),  # only this node's own checks use these
         monitor=(),
         local_data={},
-        data_users=None,
         commit_obstacles=(),
         held=_first(facts.held, repr),
         moves=_first(facts.moves, lambda problem: problem.sentence),

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from muster_common.messages.message import Problem, Severity
-from muster_common.model.local_data import LocalData, SeverityRule, parse_attributes
+from muster_common.model.local_data import LocalData, parse_attributes
 from muster_common.model.reboot_mark import Stage
 from muster_common.replicas.model import Replica, ReplicaSet, ReplicaState
 from muster_common.safety import last_copy, local_data
@@ -48,10 +48,7 @@ def list_local_data(state: NodeState) -> tuple[LocalData, ...]:
     if (facts := state.facts) is None:
         return cluster.local_data
     surveyed = parse_attributes(facts.local_data)
-    marks = (*cluster.local_data, *(mark for mark in surveyed if mark.node in cluster.offline))
-    if facts.data_users is None or not facts.edition:
-        return marks
-    return SeverityRule(facts.edition, frozenset(facts.data_users)).apply(marks)
+    return (*cluster.local_data, *(mark for mark in surveyed if mark.node in cluster.offline))
 
 
 def held_drains(state: NodeState) -> Iterator[Problem]:

@@ -23,7 +23,7 @@ def describe_status(lacks="", failed="", standby="false", banned=""):
 
 @pytest.fixture
 def node(tmp_path, monkeypatch):
-    created = DataNode(tmp_path, monkeypatch, edition=4)
+    created = DataNode(tmp_path, monkeypatch)
     created.status = describe_status()
     for name in ("db", "web"):
         created.add(name, "file", path=f"/{name}")

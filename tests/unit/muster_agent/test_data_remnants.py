@@ -21,7 +21,7 @@ FORGOTTEN = pytest.mark.xfail(strict=True, raises=AssertionError, reason="the no
 
 @pytest.fixture
 def node(tmp_path, monkeypatch):
-    return DataNode(tmp_path, monkeypatch, edition=6)
+    return DataNode(tmp_path, monkeypatch)
 
 
 def remove_visible(place):
@@ -30,18 +30,14 @@ def remove_visible(place):
 
 
 @pytest.mark.parametrize("is_mounted", [False, True])
-@pytest.mark.parametrize(("edition", "expected"), [(5, ""), (6, PATH_EMPTIED.code)])
-def test_hidden_file_is_not_the_data_that_a_stop_has_left(
-    tmp_path, monkeypatch, edition, expected, is_mounted
-):
-    node = DataNode(tmp_path, monkeypatch, edition)
+def test_hidden_file_is_not_the_data_that_a_stop_has_left(node, is_mounted):
     place = use(node, "db", ".profile", ROWS[0])
     if is_mounted:
         disabled_data.note_files(str(node.image / "db"))
         remove_visible(place)
     node.stop("db")
     remove_visible(place)
-    assert [node.start("db"), node.start("db")] == [expected] * 2
+    assert [node.start("db"), node.start("db")] == [PATH_EMPTIED.code] * 2
     node.add("db", fresh_start="again")
     assert [node.start("db"), node.start("db")] == ["", ""]
 

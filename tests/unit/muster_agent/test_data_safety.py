@@ -172,8 +172,7 @@ def test_similar_parent_of_the_restored_files_is_refused(used):
     assert used.start("db") == messages.FILES_DIFFER.code
 
 
-def test_former_place_that_is_gone_was_not_empty_in_edition_4(used):
-    used.cib.find(".//rsc_defaults//nvpair").set("value", "4")
+def test_former_place_that_is_gone_was_not_empty(used):
     shutil.rmtree(used.place)
     used.add("db", path="/mistyped")
     assert used.start("db") == messages.FILES_MISSING.code

@@ -1,4 +1,4 @@
-"""Which starts the data agent accepts and refuses in each edition, through its actions."""
+"""Which starts the data agent accepts and refuses, through its actions."""
 
 import errno
 import json
@@ -19,18 +19,9 @@ from muster_common.pacemaker.data_query import StoreQuery
 ROWS = tuple(f"table-{number}" for number in range(6))
 
 
-@pytest.fixture(params=[4, 5])
-def edition(request):
-    return request.param
-
-
 @pytest.fixture
-def node(tmp_path, monkeypatch, edition):
-    return DataNode(tmp_path, monkeypatch, edition)
-
-
-def from_5(edition, message):
-    return message.code if edition >= 5 else ""
+def node(tmp_path, monkeypatch):
+    return DataNode(tmp_path, monkeypatch)
 
 
 def use(node, name, *image, **options):
@@ -55,7 +46,7 @@ def test_directory_that_became_empty_under_its_service_starts_empty(node, image,
 
 
 @pytest.mark.parametrize("is_mounted", [False, True])
-def test_directory_that_was_emptied_while_its_service_was_stopped(node, edition, is_mounted):
+def test_directory_that_was_emptied_while_its_service_was_stopped(node, is_mounted):
     place = use(node, "db")
     if is_mounted:
         disabled_data.note_files(str(node.image / "db"))
@@ -63,7 +54,7 @@ def test_directory_that_was_emptied_while_its_service_was_stopped(node, edition,
     node.stop("db")
     drain(place)
     for _ in range(2):
-        assert node.start("db") == from_5(edition, messages.PATH_EMPTIED)
+        assert node.start("db") == messages.PATH_EMPTIED.code
         node.stop("db")
     node.add("db", may_be_empty="true")
     assert (node.start("db"), disabled_data.had_files(str(node.image / "db"))) == ("", False)
@@ -142,28 +133,28 @@ def test_first_copy_beside_a_directory_that_is_stale(node, monkeypatch):
     assert node.start("new") == ""
 
 
-def test_new_service_beside_what_a_removed_one_of_0_4_0_has_left(node, edition):
+def test_new_service_beside_a_removed_one_whose_record_names_no_directory(node):
     use(node, "removed")
     node.remove("removed")
     node.downgrade()
     node.add("renamed", *ROWS)
     assert node.start("renamed") == messages.FILES_LEFT_BEHIND.code
     node.add("new", "settings")
-    assert node.start("new") == from_5(edition, messages.FILES_LEFT_BEHIND)
+    assert node.start("new") == messages.FILES_LEFT_BEHIND.code
 
 
-def test_new_path_beside_similar_files(node, edition):
+def test_new_path_beside_similar_files(node):
     fill(node.store / "aws-backup-restore_1/db", *ROWS)
     node.add("db", *ROWS, path="/new")
     assert node.start("db") == messages.STORE_HAS_OTHER_FILES.code
     (node.store / "aws-backup-restore_1").rename(node.store / "old")
-    assert node.start("db") == from_5(edition, messages.STORE_HAS_OTHER_FILES)
+    assert node.start("db") == messages.STORE_HAS_OTHER_FILES.code
 
 
 @pytest.mark.parametrize("image", [(), ROWS])
-def test_existing_files_with_a_subdirectory_that_could_be_meant(node, edition, image):
+def test_existing_files_with_a_subdirectory_that_could_be_meant(node, image):
     fill(fill(node.add("db", *image, path="/files"), *ROWS[1:]) / "db", *ROWS)
-    assert node.start("db") == from_5(edition, messages.PATH_BESIDE_FILES)
+    assert node.start("db") == messages.PATH_BESIDE_FILES.code
 
 
 def test_parent_of_the_services_files_is_refused(node):
@@ -171,23 +162,23 @@ def test_parent_of_the_services_files_is_refused(node):
     assert node.start("db") == messages.PATH_BESIDE_FILES.code
 
 
-def test_parent_of_a_former_directory(node, edition):
+def test_parent_of_a_former_directory(node):
     use(node, "part", directory=node.image / "app/part")
     node.add("app", "settings")
     assert node.start("app") == messages.PATH_HAS_PART.code
     (node.image / "app/settings").unlink()
-    assert node.start("app") == from_5(edition, messages.PATH_HAS_PART)
+    assert node.start("app") == messages.PATH_HAS_PART.code
 
 
 @pytest.mark.parametrize("has_ledger", [True, False])
-def test_other_path_leaves_no_file_behind(node, edition, has_ledger):
+def test_other_path_leaves_no_file_behind(node, has_ledger):
     old = use(node, "spool")
     if not has_ledger:
         node.forget_ledger()
     node.add("spool", path="/new")
     assert node.start("spool") == messages.FILES_MISSING.code
     drain(old)
-    assert node.start("spool") == from_5(edition, messages.FILES_MISSING)
+    assert node.start("spool") == messages.FILES_MISSING.code
 
 
 @pytest.mark.parametrize("is_released", [True, False])
@@ -257,11 +248,11 @@ def test_mistyped_path_is_refused_after_the_files_were_moved(node):
     assert node.start("db") == messages.FILES_MISSING.code
 
 
-def test_renamed_spool_whose_names_have_changed(node, edition):
+def test_renamed_spool_whose_names_have_changed(node):
     drain(old := use(node, "spool", "README"))
     node.mark_as_run("spool")
     fill(old, "later").rename(node.add("spool", path="/new"))
-    assert node.start("spool") == from_5(edition, messages.FILES_DIFFER)
+    assert node.start("spool") == messages.FILES_DIFFER.code
 
 
 def test_backup_is_recognized_although_the_stop_has_seen_other_names(node):
@@ -273,8 +264,8 @@ def test_backup_is_recognized_although_the_stop_has_seen_other_names(node):
     assert node.start("db") == ""
 
 
-def test_plan_may_give_up_an_empty_spool_before_edition_5(node, edition):
+def test_plan_does_not_take_an_empty_spool_for_unused(node):
     place, query = use(node, "spool"), StoreQuery("a", leaves=(str(node.image / "spool"),))
     assert preview.examine(query, node.cib).unused == ()
     drain(place)
-    assert bool(preview.examine(query, node.cib).unused) is (edition < 5)
+    assert preview.examine(query, node.cib).unused == ()

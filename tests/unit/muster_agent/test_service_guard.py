@@ -65,13 +65,11 @@ def test_directory_that_is_emptied_while_its_unit_is_disabled_is_refused(data, m
     assert start() is None
 
 
-@pytest.mark.parametrize(("edition", "expected"), [(5, None), (6, UNIT_LACKS_FILES.code)])
-def test_hidden_file_does_not_stand_for_deleted_ones(data, monkeypatch, edition, expected):
-    monkeypatch.setattr(cluster, "edition", lambda: edition)
+def test_hidden_file_does_not_stand_for_deleted_ones(data, monkeypatch):
     (data / "table").touch()
     stop(monkeypatch, is_disabled=True)
     (data / "table").unlink()
-    assert start() == expected
+    assert start() == UNIT_LACKS_FILES.code
 
 
 def test_spool_restarts_while_it_is_empty(data, monkeypatch):

@@ -9,7 +9,6 @@ from pathlib import Path
 
 import pytest
 
-from cib_editions import with_edition
 from muster_agent import ocf
 from muster_agent.data import __main__ as agent
 from muster_agent.data.directory import Directory
@@ -22,7 +21,6 @@ pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="mounts need root")
 
 ROOT = Path(__file__).parents[3]
 STORE, DIRECTORY, NEIGHBOUR = f"{MOUNTS}/data", "/mnt/db", "/mnt/db2"
-CIB = Path("/mnt/cib.xml")
 STOP = {"OCF_RESOURCE_TYPE": "Filesystem", "OCF_RESKEY_device": STORE + DIRECTORY}
 LAUNCHER = f"""#!{sys.executable} -IS
 import sys
@@ -60,10 +58,6 @@ def run(*words):
     subprocess.run(words, check=True)
 
 
-def set_edition(edition):
-    CIB.write_text(with_edition("<cib><configuration/></cib>", edition) if edition else "")
-
-
 def is_mounted(point):
     return any(each.point == Path(point) for each in mounts.parse(mounts.read()))
 
@@ -77,11 +71,10 @@ def unmount(point, **variables):
 
 @pytest.fixture(scope="module")
 def installed(own_mounts, tmp_path_factory):  # noqa: ARG001
-    """The package's two programs and a cibadmin, in this module's mount namespace."""
+    """The package's two programs, in this module's mount namespace."""
     programs = {
         "/usr/sbin/umount.muster": (ROOT / "packaging/umount.muster").read_text(),
         "/usr/libexec/muster/muster-unmount": LAUNCHER,
-        "/usr/sbin/cibadmin": f"#!/bin/sh\nexec cat {CIB}\n",
     }
     for folder in ("/usr/sbin", "/usr/libexec"):
         upper = tmp_path_factory.mktemp("layer")
@@ -101,7 +94,6 @@ def store(installed):  # noqa: ARG001
             run("mount", "--mkdir", "--no-mtab", "--types=tmpfs", "scratch", point)
             stack.callback(run, "umount", "--no-mtab", "--lazy", point)
         run("mount", "--make-shared", "/mnt")
-        set_edition(5)
         run("mount", "--mkdir", "--types=tmpfs", "store", STORE)
         for each in (DIRECTORY, NEIGHBOUR):
             Path(each).mkdir()
@@ -168,25 +160,21 @@ def test_only_a_forced_stop_of_musters_mount_ends_anything(start, variables):
 
 
 @pytest.mark.usefixtures("mounted")
-@pytest.mark.parametrize(("edition", "grace"), [(5, "60"), (4, "0.1"), (None, "0.1")])
-def test_process_that_ends_at_sigterm_finishes_its_work(start, edition, grace):
-    set_edition(edition)
+def test_process_that_ends_at_sigterm_finishes_its_work(start):
     use = (
         "file = open(path + '/rows', 'w')\n"
         "signal.signal(15, lambda *_: (time.sleep(2), file.write('flushed'), sys.exit()))"
     )
     user = start(DIRECTORY, use)
-    assert unmount(DIRECTORY, **STOP, OCF_RESKEY_grace=grace)
+    assert unmount(DIRECTORY, **STOP, OCF_RESKEY_grace="60")
     assert user.wait(30) == 0
     assert Path(STORE + DIRECTORY, "rows").read_text() == "flushed"
 
 
 @pytest.mark.usefixtures("mounted")
-@pytest.mark.parametrize(("edition", "timeout"), [(4, "1000"), (5, "6000000")])
-def test_process_that_ignores_sigterm_is_killed_in_every_edition(start, edition, timeout):
-    set_edition(edition)
+def test_process_that_ignores_sigterm_is_killed_however_long_the_stop_may_take(start):
     user = start(DIRECTORY)
-    assert unmount(DIRECTORY, **STOP, OCF_RESKEY_CRM_meta_timeout=timeout)
+    assert unmount(DIRECTORY, **STOP, OCF_RESKEY_CRM_meta_timeout="6000000")
     assert user.wait(30) == -signal.SIGKILL
 
 

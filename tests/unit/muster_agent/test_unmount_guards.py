@@ -35,7 +35,6 @@ def node(monkeypatch):
     def send(targets, number, _point):
         node.signals += [number] * len(targets)
 
-    monkeypatch.setattr(program.cluster, "edition", lambda: 5)
     monkeypatch.setattr(mounts, "read", read)
     monkeypatch.setattr(process, "run", run)
     monkeypatch.setattr(users, "find", lambda _: [SimpleNamespace(key="1")])

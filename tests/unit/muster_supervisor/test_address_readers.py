@@ -6,8 +6,14 @@ from xml.etree.ElementTree import fromstring
 
 import pytest
 
+from muster_common.host import cluster_mark
+from muster_common.host.paths import Paths
+from muster_common.host.runner import RunResult
+from muster_common.paths import CRM_MON_FILE
 from muster_supervisor.addresses import clients, cluster
 from muster_supervisor.addresses.cluster import Address
+from muster_supervisor.duties.addresses import AddressWatch
+from supervisor_host import ScriptedHost
 
 OFF = '<meta_attributes><nvpair name="muster-move-unreachable" value="false"/></meta_attributes>'
 
@@ -17,9 +23,8 @@ def primitive(name, agent, ip, option="ip"):
     return f'<primitive id="{name}" type="{agent}">{options}</primitive>'
 
 
-def watched(resources, edition="3", defaults=""):
-    mark = f'<meta_attributes><nvpair name="muster-edition" value="{edition}"/></meta_attributes>'
-    parts = f"<resources>{resources}</resources><rsc_defaults>{mark}{defaults}</rsc_defaults>"
+def watched(resources, defaults=""):
+    parts = f"<resources>{resources}</resources><rsc_defaults>{defaults}</rsc_defaults>"
     return cluster.addresses(fromstring(f"<cib><configuration>{parts}</configuration></cib>"))
 
 
@@ -41,9 +46,28 @@ def test_the_addresses_of_all_aws_agents_are_watched():
     )
 
 
-@pytest.mark.parametrize("edition", ["", "2"])
-def test_earlier_editions_watch_nothing(edition):
-    assert watched(OWN, edition) == ()
+def test_foreign_cluster_is_not_watched_until_it_is_adopted(tmp_path):
+    paths, now, probed = Paths(tmp_path), [0.0], []
+    files = {
+        paths.corosync_conf: "totem {\n cluster_uuid: ab\n}\n",
+        paths.cib: f"<cib><configuration><resources>{OWN}</resources></configuration></cib>",
+        paths.below(CRM_MON_FILE): """<r><nodes><node name="b" type="member" online="true"/>
+        </nodes><resources><resource id="own" role="Started"><node name="b"/></resource>
+        </resources></r>""",
+    }
+    for path, text in files.items():
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+    host = ScriptedHost(lambda *_, **__: RunResult(0, "a\n", ""), lambda: now[0], paths)
+    host.probe = lambda targets, _timeout: probed.extend(targets) or {}
+    duty = AddressWatch(host)
+    duty.work(duty.seen)
+    assert probed == []
+    paths.cluster_mark.parent.mkdir(parents=True, exist_ok=True)
+    cluster_mark.write(paths, "ab")
+    now[0] += 60
+    duty.work(duty.seen)
+    assert {address for address, _port in probed} == {"10.0.0.100"}
 
 
 def test_the_owner_can_turn_it_off_for_a_group_or_for_all():

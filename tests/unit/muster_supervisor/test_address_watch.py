@@ -237,6 +237,23 @@ def test_most_peers_must_answer_and_an_old_answer_does_not_count():
     assert world.run(200, 5).outcome == ("", AddressHold.UNCONFIRMED)
 
 
+@pytest.mark.parametrize(
+    ("names", "silent", "outcome"),
+    [
+        ("ab", "b", ("", None)),
+        ("abc", "a", ("", None)),
+        ("abc", "b", ("", AddressHold.UNCONFIRMED)),
+        ("abcde", "bc", ("", AddressHold.UNCONFIRMED)),
+        ("abcd", "b", ("c", None)),
+    ],
+)
+def test_member_that_takes_no_part_is_neither_witness_nor_successor(names, silent, outcome):
+    world = dropping(names=names)
+    for name in silent:
+        del world.watchers[name]
+    assert world.run(200, 5).outcome == outcome
+
+
 def test_a_short_outage_moves_nothing():
     world = dropping().run(20)
     world.dropping = set()

@@ -121,26 +121,26 @@ def test_without_data_only_a_database_is_an_error(node, script, cause):
     assert node.turns() == {RIGHT: cause}
 
 
-def test_report_about_a_unit_without_data_follows_the_edition_even_after_its_stop(node):
-    node.configure(edition=4)
+def test_report_about_a_unit_without_data_is_an_error_even_after_its_stop(node):
     node.start(DATABASE)
     node.turns(6)
-    assert (node.stored_causes(), node.count("crm_attribute")) == (["beside"], 1)
+    assert (node.stored_causes(), node.count("crm_attribute")) == (["database"], 1)
     node.stop()
-    for edition, stored in ((5, "database"), (1, "beside")):
-        node.configure(edition=edition)
-        assert (node.turns(), node.stored_causes()) == ({RIGHT: Cause.DATABASE}, [stored])
+    assert (node.turns(), node.stored_causes()) == ({RIGHT: Cause.DATABASE}, ["database"])
+
+
+def test_guess_that_is_stored_as_a_warning_is_not_rewritten_during_a_first_copy(node):
+    """The copy removes the report, and a write could bring it back."""
+    node.start(DATABASE)
+    node.turns(6)
+    node.stop()
+    [(name, value)] = node.attributes.items()
+    node.attributes[name] = f"beside:{value.partition(':')[2]}:database"
+    node.restart_supervisor()
     node.configure(directories=[RIGHT], is_copying=True)
-    assert (node.turns(), node.stored_causes()) == ({RIGHT: Cause.DATABASE}, ["beside"])
+    assert (node.turns(), node.count("crm_attribute")) == ({RIGHT: Cause.DATABASE}, 1)
     node.configure(is_copying=False)  # another node has made the first copy
     assert (node.turns(), node.stored_causes()) == ({RIGHT: Cause.LEFT_BEHIND}, ["left-behind"])
-
-
-def test_wrong_directory_is_an_error_in_an_earlier_edition_too(node):
-    node.configure(edition=4)
-    with_wrong_directory(node)
-    node.turns()
-    assert node.stored_causes() == ["database"]
 
 
 def test_a_file_that_only_one_look_sees_is_not_reported(node):

@@ -2,6 +2,7 @@
 
 from contextlib import suppress
 from pathlib import Path
+from types import SimpleNamespace
 from xml.etree.ElementTree import fromstring, tostring
 
 import pytest
@@ -14,7 +15,7 @@ from muster_common.pacemaker import cluster_state
 from muster_common.pacemaker.attributes import RETRIES
 from muster_common.pacemaker.failure_options import Configuration
 from muster_supervisor.duties.retries import Retrier, read_marks
-from muster_supervisor.observation import Observation
+from muster_supervisor.observation import Observation, Ring
 from muster_supervisor.retry import cleanup, failures
 from supervisor_host import ScriptedHost
 
@@ -27,7 +28,7 @@ STATUS = """<pacemaker-result>
 CIB = """<cib epoch="1"><configuration><crm_config/><resources><group id="g">
 <primitive id="web" class="ocf" provider="heartbeat" type="nginx"><operations/></primitive>
 </group></resources><constraints/><op_defaults/><rsc_defaults><meta_attributes>
-<nvpair name="muster-edition" value="3"/><nvpair name="resource-stickiness" value="100"/>
+<nvpair name="resource-stickiness" value="100"/>
 </meta_attributes></rsc_defaults></configuration>
 <status><node_state uname="n1"><transient_attributes><instance_attributes>
 <nvpair name="fail-count-web#start_0" value="INFINITY"/>
@@ -128,13 +129,36 @@ def test_a_failed_start_is_counted_and_then_retried(cluster):
         ("resource", "managed", "false"),
         ("resource", "blocked", "true"),
         ("resource", "failed", "true"),
-        ("nvpair[@name='muster-edition']", "value", "2"),
         ("primitive", "id", "renamed"),
     ],
 )
 def test_no_retry_in_this_state(cluster, path, name, value):
     cluster.find(path).set(name, value)
     assert not cluster.is_retried()
+
+
+def test_failure_is_left_to_a_timeout_for_the_whole_cluster(cluster):
+    cluster.add("rsc_defaults", meta("muster-edition", "2"))
+    cluster.add("rsc_defaults", meta("failure-timeout", "150s"))
+    assert (cluster.outlook(), cluster.has_cleaned()) == (Outlook.OWN_TIMEOUT, False)
+
+
+@pytest.mark.parametrize("managed", [True, False])
+def test_unit_of_pacemakers_own_class_is_retried_unless_the_cluster_is_foreign(cluster, managed):
+    cluster.find("primitive").attrib = {"id": "web", "class": "systemd", "type": "nginx"}
+    now = [0.0]
+    retrier = retrier_of(cluster, lambda: now[0])
+    retrier.seen = Observation(
+        0,
+        0,
+        ring=Ring(1, {1: 1}, 1, 1, quorate=True),
+        placement=SimpleNamespace(dc=1),
+        status=cluster.status,
+        managed=managed,
+    )
+    for now[0] in (0.0, 1e6):
+        retrier.work(retrier.seen)
+    assert (cluster.has_cleaned(), bool(cluster.commands)) == (managed, managed)
 
 
 def test_no_retry_while_a_fence_is_pending(cluster):

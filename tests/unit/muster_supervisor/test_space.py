@@ -5,7 +5,6 @@ import sys
 
 import pytest
 
-from cib_editions import with_edition
 from muster_common.host.paths import Paths
 from muster_common.model.disks import Alarm, Filesystem, NodeDisks, Trouble
 from muster_supervisor.duties.space import STATE, SpaceWatch
@@ -26,11 +25,6 @@ class Node:
         self.host = ScriptedHost(None, paths=self.paths)
         self.duty, self.ring = SpaceWatch(self.host), self.paths.corosync_state / "ringid_1"
         self.store(8)
-        self.set_edition(5)
-
-    def set_edition(self, edition):
-        self.paths.cib.parent.mkdir(exist_ok=True)
-        self.paths.cib.write_text(with_edition("<cib><configuration/></cib>", edition))
 
     def store(self, number):
         """Write the ring id as Corosync does."""
@@ -107,16 +101,12 @@ def test_oldest_files_beyond_the_quota_are_deleted(node, folder, name):
     assert [each for each in node.names(folder) if each in names] == names[2:]
 
 
-@pytest.mark.parametrize("disk", [FULL, NO_INODES])
-def test_before_edition_5_diagnostics_are_deleted_only_in_a_shortage(node, disk):
+@pytest.mark.parametrize(("managed", "deleted"), [(True, 1), (False, 0)])
+def test_quotas_need_no_shortage_but_spare_a_foreign_cluster(node, managed, deleted):
     folder, names = "/var/lib/pacemaker/cores", ["core.1", "core.2", "core.3"]
-    node.set_edition(4)
     node.create(folder, *names)
-    node.turn(ROOMY)
-    assert node.names(folder) == names
-    node.now += 60
-    node.turn(disk)
-    assert node.names(folder) == names[1:]
+    node.turn(ROOMY, managed=managed)
+    assert node.names(folder) == names[deleted:]
 
 
 def test_log_without_logrotate_keeps_its_end_and_its_writer(node):

@@ -205,7 +205,6 @@ def test_fabric_fencing_is_read_from_the_cib(device, expected):
 
 
 def test_only_a_fence_of_the_latest_pacemaker_counts():
-    """An earlier release may have started Pacemaker again, long before the upgrade."""
     journal = "[  512.250000] a pacemaker-controld[7]:  crit: We were allegedly just fenced by b"
     assert own_fence.is_logged(journal, 500.0)
     assert not own_fence.is_logged(journal, 540.0)

@@ -172,7 +172,7 @@ def test_hung_unfenced_corosync_is_killed():
 @pytest.mark.parametrize(
     "seen",
     [
-        HUNG,  # no peer gives a verdict: it is offline, hangs, or has an older release
+        HUNG,  # no peer gives a verdict: it is offline or hangs
         replace(HUNG, verdicts=frozenset({False})),
         replace(HUNG, verdicts=frozenset({True, False})),
         replace(HUNG, ring=Ring(OWN, {2: 1}, total=1, quorum=1, quorate=True)),

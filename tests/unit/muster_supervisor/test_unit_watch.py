@@ -157,7 +157,8 @@ def test_unit_with_data_needs_its_mounts_until_the_data_is_removed(member, state
     guarded, _ = member.turn(store("/a") + store("/b", "app db") + wrapped("db") + wrapped("web"))
     assert guarded == ["db.service"]
     text = guards.read(member.folder)["db.service"]
-    assert text.endswith("ConditionPathIsMountPoint=/a\nConditionPathIsMountPoint=/b\n")
+    mounts = "ConditionPathIsMountPoint=/a\nConditionPathIsMountPoint=/b\n"
+    assert text.endswith(f"{mounts}X-MusterHasFiles=/a\n")
     assert ("ConditionPathExistsGlob" in text) == bool(state)
     member.turn(wrapped("db"))
     assert "MountPoint" not in guards.read(member.folder).get("db.service", "")

@@ -23,7 +23,7 @@ def node(tmp_path):
     with observed_node(tmp_path) as node:
         node.sh(f"install -d -o {ACCOUNT} {RIGHT} /srv/backup /var/cache/zones")
         node.sh(f"install -d -m 777 {UPLOADS}; echo anna:x:1500:1500::/:/bin/sh >> /etc/passwd")
-        node.configure(edition=6)
+        node.configure()
         yield node
 
 
@@ -47,12 +47,9 @@ def test_helper_unit_is_observed(node, unit, units):
     assert node.turns() == {RIGHT: Cause.STORE_UNUSED}
 
 
-def test_helper_unit_gives_only_a_warning_before_edition_6(node):
-    node.configure(edition=5)
+def test_helper_unit_that_is_bound_to_the_service_gives_an_error(node):
     script = f"exec 3<>{RIGHT}/tables; echo row >&3"
     start_in(node, "worker.service", script, {"app.service": "BoundBy=worker.service"})
-    assert node.turns() == {RIGHT: Cause.BESIDE}
-    node.configure(edition=6)
     assert node.turns() == {RIGHT: Cause.DATABASE}
 
 
@@ -81,14 +78,12 @@ def test_unit_that_it_merely_requires_is_no_helper_so_it_is_not_observed(node):
     assert (node.turns(), node.warnings()) == ({}, {})
 
 
-@pytest.mark.parametrize(("edition", "cause"), [(5, Cause.BESIDE), (6, Cause.STORE_UNUSED)])
-def test_session_that_no_look_sees_is_observed(node, edition, cause):
-    node.configure(edition=edition)
+def test_session_that_no_look_sees_is_observed(node):
     node.mount(WRONG)
     node.start(":", account=0)
     node.turns()
     node.tell(f"{UPLOAD}; touch -d yesterday {UPLOADS}/1")
-    assert node.turns() == {UPLOADS: cause}
+    assert node.turns() == {UPLOADS: Cause.STORE_UNUSED}
 
 
 def test_session_that_has_left_the_control_group_is_observed(node):

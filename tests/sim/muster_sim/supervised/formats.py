@@ -74,7 +74,7 @@ def cib_xml(cib, version=0, *, with_status=True):
         for group, members in GROUPS.items()
     )
     properties = _pairs("cluster_property_set", {"maintenance-mode": _flag(cib.maintenance)})
-    defaults = _pairs("meta_attributes", {"muster-edition": 4, "resource-stickiness": 100})
+    defaults = _pairs("meta_attributes", {"resource-stickiness": 100})
     constraints = "".join(tostring(each, "unicode") for each in cib.constraints)
     states = "".join(_node_state(*each) for each in cib.members.items()) if with_status else ""
     return (

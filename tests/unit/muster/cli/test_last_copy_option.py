@@ -7,7 +7,6 @@ import pytest
 from tests.unit.muster.conftest import counted, printed
 
 import played_pacemaker
-from cib_editions import with_edition
 from muster.cli import main as cli
 from muster.client import Client
 from muster.errors import ClientError
@@ -84,24 +83,18 @@ def test_request_without_the_option_withdraws_an_earlier_override(context, ran, 
     assert ran.read_text().startswith(f"crm_attribute --node db2 --name {ACCEPTS_LOSS} --delete")
 
 
-def report_database(ran, edition):
+def report_database(ran):
     mark = LocalData("db1", "vip", Cause.DATABASE, "/var/lib/db", "/var/lib/db/tables", 1)
     pair = f'<nvpair name="{mark.name}" value="{mark.value}"/>'
     node = f'"db1"><instance_attributes>{pair}</instance_attributes></node>'
-    cib = with_edition(played_pacemaker.CIB.replace('"db1"/>', node), edition)
+    cib = played_pacemaker.CIB.replace('"db1"/>', node)
     ran.with_name("cibadmin.out").write_text(cib)
     running = '<resources><resource id="vip" role="Started"><node name="db1"/></resource>'
     ran.with_name("crm_mon.out").write_text(played_pacemaker.SHOWN.replace("<resources>", running))
 
 
-def test_unit_without_data_moves_before_edition_5(context, ran):
-    report_database(ran, edition=4)
-    assert cli.main(["move", "web", "db2"], context) == 0
-    assert ran.read_text().startswith("crm_resource --move")
-
-
 def test_move_away_from_a_services_only_files_is_refused_unless_overridden(context, ran):
-    report_database(ran, edition=5)
+    report_database(ran)
     assert cli.main(["move", "web", "db2"], context) == 1
     assert (ONLY_COPY.code in printed(context.err), ran.exists()) == (True, False)
     assert cli.main(["move", "web", "db2", "--accept-data-loss"], context) == 0

@@ -169,39 +169,12 @@ def test_without_a_file_that_follows_only_the_token_is_proven(tmp_path, files, m
     assert note["detail"][1:] in page.draw(report)
 
 
-@pytest.mark.parametrize("blind", ["a", "b", "abc"])
-def test_a_holder_of_release_0_4_0_leaves_the_data_unproven(blind):
-    cluster = Played(STORED)
-    cluster.blind = blind
-    report = cluster.drill()
-    assert outcome(report) == ("passed", "unproven", messages.DRILL_FILES_UNSUPPORTED.code)
-    assert [step["data"] for step in report["steps"]] == ["kept"] * 4
-    assert not {("look", node) for node in blind} & set(cluster.asked)
-
-
 @pytest.mark.parametrize("reply", [FULL, None, Reply(Answer.DONE, "garbled")])
 def test_no_step_begins_if_the_files_cannot_be_seen(reply):
     cluster = Played(STORED)
     cluster.answers[Verb.LOOK] = reply
     assert outcome(cluster.drill()) == ("failed", "unproven", messages.DRILL_FILES_UNSEEN.code)
     assert (cluster.actions, cluster.tokens) == ([], {})
-
-
-@pytest.mark.parametrize("reply", [FULL, None, Reply(Answer.DONE, "garbled")])
-def test_files_that_cannot_be_seen_fail_no_drill_before_edition_5(reply):
-    cluster = Played(STORED, edition=4)
-    cluster.answers[Verb.LOOK] = reply
-    assert outcome(cluster.drill()) == ("passed", "unproven", messages.DRILL_FILES_UNSEEN.code)
-
-
-@pytest.mark.parametrize("resources", [STORED, WEB])
-def test_guess_about_a_unit_without_data_is_a_note_before_edition_5(resources):
-    cluster = Played(resources, edition=4)
-    cluster.findings["a"] = cluster.changes["local_data"] = (stray(),)
-    report = cluster.drill()
-    assert report["verdict"] == "passed"
-    assert [note["code"] for note in report["data"]["notes"]] == [messages.DRILL_ALSO_WRITES.code]
-    assert messages.DRILL_WILL_FAIL.code not in [note["code"] for note in report["notes"]]
 
 
 def test_an_earlier_token_is_no_proof():
@@ -220,7 +193,7 @@ def test_a_token_that_stays_on_its_node_is_no_proof():
 
 
 @pytest.mark.parametrize("old", "abc")
-def test_nothing_is_written_while_any_member_has_an_older_release(old):
+def test_nothing_is_written_while_any_supervisor_is_silent(old):
     cluster = Played(STORED)
     cluster.old = old
     assert outcome(cluster.drill()) == ("passed", "unproven", messages.DRILL_DATA_UNSUPPORTED.code)

@@ -5,7 +5,6 @@ from xml.etree import ElementTree
 
 import pytest
 
-from cib_editions import with_edition
 from fake_node import IDENTITY, MEMBERS
 from formed import OTHER, departure, form
 from muster.cluster import last_copy as client
@@ -20,9 +19,8 @@ from muster_helper import for_root
 from muster_helper.maintenance.fence_node import fence
 from muster_helper.maintenance.reboot_node import drain
 from muster_helper.membership.remove_node import expel
-from muster_helper.survey import survey
 from muster_helper.system.ec2_instance import Described
-from muster_spec.protocol.helper_protocol import FenceParams, RebootParams, SurveyParams
+from muster_spec.protocol.helper_protocol import FenceParams, RebootParams
 from promotable import STATEFUL, crm_mon_xml
 from refused import failed
 
@@ -144,9 +142,9 @@ def test_node_without_a_cluster_objects_only_if_its_stored_cib_has_replicas(pair
         pair.ask("leave", OWN.name)
 
 
-def keep_files(pair, cause=Cause.DATABASE, *, is_running=True, edition=5):
+def keep_files(pair, cause=Cause.DATABASE, *, is_running=True):
     """Replace the replicas by a service whose files are on the other member's own disk."""
-    pair.node.live = with_edition(pair.node.live.replace('"promotable"', '"other"'), edition)
+    pair.node.live = pair.node.live.replace('"promotable"', '"other"')
     mark = LocalData(OTHER.name, "db", cause, "/var/lib/db", "/var/lib/db/tables", 1)
     pair.set(mark.name, mark.value)
 
@@ -184,24 +182,14 @@ def test_files_that_are_not_in_use_hold_only_the_removal(pair, cause, is_running
     assert pair.ask("leave", OTHER.name) == {}
 
 
-@pytest.mark.parametrize("name", STEPS)
-def test_guess_about_a_unit_without_data_holds_nothing_before_edition_5(pair, name):
-    keep_files(pair, edition=4)
-    assert pair.ask(name, OTHER.name) == {}
-    STEPS[name](pair)
-    assert pair.changes()
-
-
-def test_files_of_a_unit_with_data_are_kept_in_every_edition(pair):
-    keep_files(pair, edition=4)
-    store = """<group id="store"><primitive id="copy" class="ocf" provider="muster" type="data">
-        <instance_attributes><nvpair name="directory" value="/var/lib/typo"/>
-        <nvpair name="users" value="db"/></instance_attributes></primitive></group>"""
-    pair.node.live = pair.node.live.replace("</resources>", f"{store}</resources>")
+def test_guess_that_its_node_has_stored_as_a_warning_holds_a_departure(pair):
+    keep_files(pair)
+    mark = LocalData(OTHER.name, "db", Cause.DATABASE, "/var/lib/db", "/var/lib/db/tables", 1)
+    stored = "beside:db:/var/lib/db:/var/lib/db/tables:1:node:database"
+    pair.node.live = pair.node.live.replace(mark.value, stored)
+    assert stored in pair.node.live
     with failed(ONLY_COPY):
         pair.ask("leave", OTHER.name)
-    facts = survey(pair.host, SurveyParams(IDENTITY, pair.node.configure_params().tags))
-    assert facts.data_users == ("db",)
 
 
 def test_warning_about_files_holds_nothing(pair):

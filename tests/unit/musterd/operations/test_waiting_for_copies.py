@@ -7,8 +7,9 @@ from tests.unit.musterd.operations.members import formed
 
 from muster_common.messages.cluster.last_copy import LAST_COPY, ONE_COPY_LEFT
 from muster_common.messages.local_data import ONLY_COPY
-from muster_common.model.local_data import Cause, LocalData
+from muster_common.model.local_data import Cause, LocalData, parse_attributes
 from muster_common.model.reboot_mark import RebootMark, Stage
+from muster_common.pacemaker.attributes import LOCAL_DATA
 from muster_common.pacemaker.placement import read_placement
 from muster_common.safety.last_copy import Request
 from musterd.events.peers import ClusterSeen
@@ -86,22 +87,20 @@ def test_node_with_a_services_only_files_is_neither_drained_nor_removed():
     assert (leaving.step, codes(leaving.waiting_for)) == (None, (ONLY_COPY.code,))
 
 
-@pytest.mark.parametrize("is_advisory", [False, True])  # as its supervisor has stored it
 @pytest.mark.parametrize(
-    ("edition", "users", "cause", "severity"),
+    ("stored", "severity"),
     [
-        (1, (), Cause.DATABASE, "warning"),
-        (4, ("other",), Cause.DATABASE, "warning"),
-        (4, (), Cause.STORE_UNUSED, "warning"),
-        (4, (), Cause.UNKNOWN, "error"),
-        (4, ("db",), Cause.DATABASE, "error"),
-        (5, (), Cause.DATABASE, "error"),
+        ("database:{}", "error"),
+        ("beside:{}:database", "error"),
+        ("beside:{}:store-unused", "error"),
+        ("novel:{}", "error"),
+        ("beside:{}", "warning"),
+        ("beside:{}:novel", "warning"),
     ],
 )
-def test_status_and_holds_agree_in_each_edition(edition, users, cause, severity, is_advisory):
-    mark = LocalData(SECOND, "db", cause, "/var/lib/db", "/var/lib/db/tables", 1)
-    state = with_scores(5, 5, local_data=(mark._replace(is_advisory=is_advisory),))
-    state = replace(state, facts=replace(state.facts, edition=edition, data_users=users))
+def test_status_and_holds_agree_on_each_stored_report(stored, severity):
+    value = stored.format("db:/var/lib/db:/var/lib/db/tables:1:node")
+    state = with_scores(5, 5, local_data=parse_attributes({SECOND: {LOCAL_DATA + "0": value}}))
     assert [each.severity for each in local_data.findings(state)] == [severity]
     for request in (Request.STANDBY, Request.REBOOT, Request.LEAVE):
         assert bool(needed_copies.judge(state, SECOND, request)) == (severity == "error")
