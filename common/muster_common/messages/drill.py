@@ -112,7 +112,7 @@ DRILL_NOT_KILLED = Message(
     "drill-not-killed",
     "{resource} was not killed on {node}",
     "{why}",
-    "see `sudo journalctl -u muster-supervisor` there; it needs release 0.3.0, and a correct clock",
+    "see `sudo journalctl -u muster-supervisor` there; it needs a correct clock",
 )
 DRILL_NO_ANSWER = Message(
     "drill-no-answer",
@@ -191,15 +191,15 @@ DRILL_NO_DATA = Message(
 DRILL_DATA_UNSUPPORTED = Message(
     "drill-data-unsupported",
     "no supervisor on {nodes} takes requests for the drill's token",
-    "that needs a member with a release after 0.3.0, and a correct clock",
-    "upgrade all members, and run the drill again",
+    "muster-supervisor is stopped there, or the node's clock is wrong",
+    "see `sudo journalctl -u muster-supervisor` there, and run the drill again",
     Severity.WARNING,
 )
 DRILL_FILES_UNSUPPORTED = Message(
     "drill-files-unsupported",
     "only the token was proven",
-    "the supervisor on {node} is too old to tell which files the service uses",
-    "upgrade all members, and run the drill again",
+    "{node} cannot tell which files the service uses: {why}",
+    "move the service to a full member, and run the drill again",
     Severity.WARNING,
 )
 DRILL_DATA_DENIED = Message(
