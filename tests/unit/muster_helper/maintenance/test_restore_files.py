@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
-from tests.unit.muster_helper.maintenance.test_inherit_spec import certified
+from tests.unit.muster_helper.maintenance.test_inherit_spec import certified, user_data
 
 from fake_member import FakeMember
 from fake_node import IDENTITY, LAY, MEMBERS, FakeNode
@@ -247,7 +247,8 @@ def test_the_spec_is_restored_without_a_peer_unless_it_is_deleted_on_purpose(pai
 @pytest.mark.system
 def test_spec_of_a_peer_is_converted(pair, monkeypatch):
     before = pair.damage(SPEC, "zeros")
-    cluster_files.spec_copy(pair.own.paths).write_bytes(b"")
+    cluster_files.spec_copy(pair.own.paths).unlink()
+    user_data(pair.own, before.decode())
     pair.peer.paths.spec.write_bytes(before.decode().encode("utf-16"))
     with monkeypatch.context() as patch:  # a peer that is not upgraded yet loads its file
         patch.setattr("muster_helper.maintenance.restore_files._require_instance", lambda *_: None)
