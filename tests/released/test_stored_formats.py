@@ -7,7 +7,7 @@ import pytest
 from muster.backup import contents
 from muster_common.model.reboot_mark import RebootMark, Stage
 from muster_helper.cluster import cib
-from muster_spec.spec import editions, loader
+from muster_spec.spec import agent_sets, loader
 from muster_spec.spec.schema import Tags
 from musterd.adapters.node.record_file import FileStore
 from musterd.security import cluster_token
@@ -16,12 +16,12 @@ HERE = Path(__file__).parent
 SPEC = HERE / "specs/defaults-written-out.toml"
 
 
-@pytest.mark.parametrize("edition", range(editions.FIRST, editions.NEWEST + 1))
+@pytest.mark.parametrize("edition", range(1, 7))
 @pytest.mark.parametrize("name", [SPEC.name, "postgresql.toml"])
 def test_a_spec_keeps_its_digest_in_every_edition(name, edition):
     settings = loader.load(Tags(), HERE / "none", HERE / "specs" / name)
     promises = (HERE / "surface.txt").read_text().splitlines()
-    assert f"digest {name} {settings.in_edition(edition).digest}" in promises
+    assert f"digest {name} {settings.for_cluster(edition).digest}" in promises
 
 
 @pytest.mark.parametrize("name", ["record-5efeae2.json", "record-2be8614.json"])
@@ -41,7 +41,7 @@ def test_the_attributes_in_a_cib_are_read():
     mark = RebootMark(Stage.ASKED, 1767225600, "root", program="/usr/local/sbin/patch")
     assert (cib.leaving(root), cib.reboot_mark(root, "a")) == ({"a"}, mark)
     assert cib.spec_offer(root).content == SPEC.read_bytes()
-    assert editions.of_cib(root) == editions.FIRST
+    assert agent_sets.of_cib(root) == agent_sets.DISTRIBUTION
 
 
 def test_a_backup_opens():
