@@ -1,4 +1,4 @@
-"""Every line of surface.txt is still true of the checkout, and the check can fail."""
+"""The checkout keeps the promises of surface.txt, and the check can fail."""
 
 import os
 import shutil
@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from .muster_surface import programs, templates
-from .muster_surface.promises import find_breaks
+from .muster_surface.promises import find_breaks, read_announced, select_documented
 
 LIST = Path(__file__).with_name("surface.txt")
 
@@ -53,6 +53,29 @@ def test_a_release_adds_what_is_new(tmp_path):
 def test_an_addition_breaks_only_if_existing_callers_must_supply_it(added, breaks):
     promises = {"verb wait", "flag wait: --old", "agent service"}
     assert len(find_breaks({*promises, "required wait: --old"}, promises | added)) == breaks
+
+
+def test_a_release_promises_only_what_its_manual_shows():
+    shown = {"verb init", "flag init: --package VALUE", "flag init: #1 VALUE", "digest a.toml 00"}
+    manual = "Run `muster init nginx web --package FILE`."
+    assert select_documented({*shown, "flag init: --pack VALUE"}, manual) == shown
+
+
+@pytest.mark.parametrize(
+    ("line", "entry", "breaks"),
+    [
+        ("flag wait: --old VALUE", "`muster wait --old` is gone.", 0),
+        ("flag wait: --old VALUE", "--old and `--older` are gone.", 1),
+        ("flag wait: --old VALUE", "\n## 0.6.0\n`--old` is new.", 1),
+        ("spec-default .cluster.token_ms 3000", "`token_ms` is now 5000.", 0),
+        ("code peer-lost", "", 0),
+        ("digest nginx.toml 00", "`nginx.toml` has another digest.", 1),
+    ],
+)
+def test_a_name_may_go_if_a_later_entry_of_the_changelog_quotes_it(line, entry, breaks):
+    released = {"release 0.6.0", line}
+    announced = read_announced(released, f"## Unreleased\n{entry}\n## 0.6.0\n")
+    assert len(find_breaks(released, set(), announced)) == breaks
 
 
 def test_a_removed_verb_is_found(monkeypatch):

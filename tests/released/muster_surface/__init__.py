@@ -1,1 +1,1 @@
-"""Compares the checkout's interfaces with those that the releases offer, one promise a line."""
+"""Compares the checkout's interfaces with those of the last release, one promise a line."""
