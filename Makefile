@@ -18,11 +18,9 @@ unexport PYTHONDONTWRITEBYTECODE
 # What runs on the lab's nodes without being a test.
 ON_LAB := PYTHONPATH=tests/bench:tests/lab/support:tools $(BIN)/python
 
-# The commit of the last release, and its package for Debian 12, beside which benchmarks measure.
-LAST_RELEASE := 2caf553e
+# The commit of the last release, and its package for Debian 12: upgrades and benchmarks start from it.
+LAST_RELEASE := 72565398
 RELEASED := build/released/$(LAST_RELEASE).deb
-# The gate tests upgrades from these.
-UPGRADED_FROM := 63d17361 $(LAST_RELEASE)
 export PATH := $(PATH):$(CURDIR)/build/tofu/bin:$(CURDIR)/build/gitea/bin:$(CURDIR)/build/node/bin:$(CURDIR)/build/python/bin
 
 # Packages for this machine; the lab's nodes have their own. For the demo, and for all lab work:
@@ -178,7 +176,7 @@ release-check: venv
 # Installs and builds what the long tests need, so that pytest can run any of them.
 .PHONY: long-deps
 long-deps: tofu gitea python test-deps postgresql-deps packaging-deps cockpit-deps softdog-deps cockpit \
-    build/aws/command/aws $(UPGRADED_FROM:%=build/released/%.deb)
+    build/aws/command/aws $(RELEASED)
 	@for suite in bookworm trixie; do \
 	    $(PACKAGES) deb $$suite && MUSTER_SUITE=$$suite tests/lab/lab image > /dev/null || exit; \
 	done
@@ -308,7 +306,7 @@ pages: venv
 recordings: venv
 	@PYTHONPATH=common:daemon:client:tests/fakes $(BIN)/python tests/fakes/recordings.py
 
-# At a release, adds the new interfaces to tests/released/surface.txt. It removes no promise.
+# At a release, records the documented interfaces in tests/released/surface.txt.
 .PHONY: surface
 surface: venv
 	@PYTHONPATH=tests/released:packaging:common:daemon:client $(BIN)/python -m muster_surface \

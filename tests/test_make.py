@@ -6,8 +6,6 @@ from pathlib import Path
 
 import pytest
 
-from releases import COMPARED
-
 ROOT = Path(__file__).parents[1]
 
 
@@ -23,12 +21,6 @@ def test_help_lists_every_documented_target():
     listed = set(re.findall(r"^  ([a-z0-9-]+) +\S", make("help").stdout, re.MULTILINE))
     assert "test" in documented
     assert documented - listed == set(), "put a comment above the target's .PHONY line"
-
-
-def test_gate_builds_the_package_of_each_compared_release():
-    rule = "show: ; @echo $(UPGRADED_FROM)"
-    built = make(f"--eval={rule}", "show").stdout.split()
-    assert built[-len(COMPARED) :] == list(COMPARED.values())
 
 
 @pytest.mark.parametrize(("option", "steps"), [("--keep-going", 3), ("--stop", 1)])

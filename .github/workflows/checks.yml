@@ -25,7 +25,7 @@ jobs:
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git make python3-venv
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # tests run the last two releases
+          fetch-depth: 0 # tests run released commits
           persist-credentials: false
       - run: useradd --create-home tester && chown -R tester .
       - run: runuser -u tester -- make test-rootless

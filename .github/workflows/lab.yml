@@ -37,7 +37,7 @@ jobs:
       - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates curl git make procps python3-venv
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # tests run the last two releases
+          fetch-depth: 0 # tests run released commits
           persist-credentials: false
       - run: git config --system --add safe.directory '*'
       - uses: mamba-org/setup-micromamba@v2

@@ -20,7 +20,7 @@ def seconds(count: int) -> tuple[float, float]:
     common = {"agent": "ocf:pacemaker:Dummy", "options": {"fake": 1}, "operations": operations}
     spec = of_tables(
         {
-            "cluster": {"name": "web", "size": 3, "edition": 2},
+            "cluster": {"name": "web", "size": 3},
             "resource": [{"id": f"r{n}", "group": f"g{n // 5}", **common} for n in range(count)],
             "constraint": [
                 {"type": "location", "resource": f"g{n}", "node": "a"} for n in range(count // 5)

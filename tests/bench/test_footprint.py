@@ -12,7 +12,7 @@ import footprint
 from muster_bench import side_by_side
 from muster_bench.rest import HELPERS, SERVICES, Usage
 from muster_lab.client import Lab
-from older_packages import OLDER, older_package
+from releases import last_package
 
 FOOTPRINT = Path(__file__).with_name("footprint.py")
 LAB = "footprinttest"
@@ -50,7 +50,7 @@ def _no_lab_is_left() -> Iterator[None]:
 @pytest.mark.timeout(600)
 @pytest.mark.usefixtures("_no_lab_is_left")
 def test_idle_member_stays_within_its_budgets_of_memory_and_calls() -> None:
-    beside = ("--older", older_package(OLDER[-1]))  # memory has no limit without
+    beside = ("--older", last_package())  # memory has no limit without
     ran = subprocess.run(
         [sys.executable, FOOTPRINT, "--name", LAB, "--seconds", "20", "--busy", *beside],
         env=os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)},

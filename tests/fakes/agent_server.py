@@ -1,4 +1,4 @@
-"""Runs the data agent of whichever release is on PYTHONPATH, once for each line of input.
+"""Runs the data agent once for each line of input.
 
 A line is JSON: the action, the agent's options, and the node's folder. That folder has the agents'
 state, and its parent has the CIB, as a file. Only Pacemaker's tools and the unmount helper's
@@ -17,7 +17,6 @@ from xml.etree.ElementTree import fromstring, tostring
 
 from muster_agent import ocf
 from muster_agent.data import __main__ as agent
-from muster_agent.data import directory
 from muster_common import data_directories, process
 
 _run = process.run
@@ -48,6 +47,5 @@ def perform(action, options, node):
 
 if __name__ == "__main__":
     process.run, data_directories._SYSTEM = run, ()  # the tests' directories are below /tmp
-    print(json.dumps(directory.__file__), flush=True)
     for line in sys.stdin:
         print(json.dumps(perform(*json.loads(line))), flush=True)

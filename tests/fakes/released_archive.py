@@ -20,14 +20,13 @@ from postgresql_archive import add_archive, await_archive
 from postgresql_restores import Operator
 
 
-def write(release, target, scratch):
+def write(commit, target, scratch):
     """Create the archive as `target`, and return the time at which it had the rows 1 and 2.
 
     Its backup `first` has row 1. A restore of that has replaced 1, 2 and 3; row 4 has followed.
     """
     import releases  # the release's own fakes lack it
 
-    commit = releases.COMPARED[release]
     source = releases.source_of(commit)
     fakes = subprocess.check_output(("git", "-C", releases.ROOT, "archive", commit, "tests/fakes"))
     subprocess.run(("tar", "-x", "-C", scratch), input=fakes, check=True)

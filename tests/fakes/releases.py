@@ -1,7 +1,8 @@
-"""The source of released commits, so that tests can run it beside today's."""
+"""The last release, from which upgrades are tested, and the source of released commits."""
 
 import fcntl
 import os
+import re
 import shutil
 import subprocess
 from pathlib import Path
@@ -9,8 +10,15 @@ from pathlib import Path
 import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
-COMPARED = {"0.4.0": "63d17361", "0.5.0": "2caf553e"}  # the last two releases
+[LAST] = re.findall(r"(?m)^LAST_RELEASE := (\w+)$", (ROOT / "Makefile").read_text("utf-8"))
 _PROGRAMS = ("common", "daemon", "client")
+
+
+def last_package():
+    """Return the last release's package for Debian 12."""
+    file = f"build/released/{LAST}.deb"
+    assert (ROOT / file).exists(), f"the last release's package is not built. Run: make {file}"
+    return ROOT / file
 
 
 def source_of(commit):
@@ -22,12 +30,6 @@ def source_of(commit):
         if not folder.exists():
             _extract(commit, folder)
     return folder
-
-
-def candidate():
-    """Return the source under test: this tree, or the commit that MUSTER_CANDIDATE names."""
-    commit = os.environ.get("MUSTER_CANDIDATE")
-    return source_of(commit) if commit else ROOT
 
 
 def environment(source):

@@ -36,8 +36,8 @@ class Service:
 class History:
     """Its state is in `store`, a mount point, and in `cluster`, with the CIB and the nodes."""
 
-    def __init__(self, folder, store, seed, edition):
-        self.random, self.edition = random.Random(seed), edition
+    def __init__(self, folder, store, seed):
+        self.random = random.Random(seed)
         self.store, self.cluster, self.image = store, folder / "cluster", folder / "srv"
         self.services, self.log, self.node, self._numbers = [], [], "a", count()
         for node in "ab":
@@ -81,7 +81,7 @@ class History:
 
     def configure(self):
         """Write the CIB for the present services, and keep its ledger."""
-        file, cib = self.cluster / "cib.xml", create_cib(services=(), edition=self.edition)
+        file, cib = self.cluster / "cib.xml", create_cib(services=())
         cib.find(".//crm_config").extend(fromstring(file.read_text()).find(".//crm_config"))
         cib.find(".//node_state").set("uname", self.node)
         for each in self.services:
@@ -97,7 +97,7 @@ class History:
         name = f"service{next(self._numbers)}"
         (directory := self.image / name).mkdir(parents=True)
         self._write(directory, self.random.choice([0, 0, 1, 5]))
-        may_be_empty = self.edition >= 5 and self.random.random() < 0.3
+        may_be_empty = self.random.random() < 0.3
         path = self.random.choice(["", f"/{name}-files"])
         self.services.append(Service(name, directory, path, may_be_empty))
 

@@ -26,7 +26,6 @@ from muster.init import bundle
 from muster_lab.client import CHECKOUT
 from muster_lab.image import newest_package
 from named_packages import DEB, package_in
-from older_packages import older_package
 from opentofu import Tofu, provider_mirror
 from typed import type_in, workstation
 
@@ -34,13 +33,12 @@ pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
 
 UPLOAD, PRESIGN, DOWNLOAD, _, _ = read_recipe("upgrading", "Upgrade the nodes")
 *UPDATE, INIT, APPLY = read_recipe("upgrading", "Upgrade the module")
-*_, RELEASE = releases.COMPARED
 NEXT = "muster_next+deb12_amd64.deb"  # until a release, both packages have the same version
 
 
 def init_with_last_release(shell, package):
     """Write the folder `db`, and return a shell that has that release's `muster`."""
-    source = releases.source_of(releases.COMPARED[RELEASE])
+    source = releases.source_of(releases.LAST)
     path = releases.environment(source)["PYTHONPATH"]
     older = replace(shell, environment=shell.environment | {"PYTHONPATH": path})
     shutil.copy(package, shell.folder / DEB)
@@ -127,7 +125,7 @@ def test_database_gets_the_new_release_without_a_login_a_fence_or_a_lost_row(tmp
 
     monkeypatch.setenv("MUSTER_SUITE", "bookworm")  # that of the released package
     with workstation(tmp_path, "upmod", extra=postgresql.PACKAGES) as (lab, shell):
-        type_in(init_with_last_release(shell, older_package(RELEASE)), APPLY)
+        type_in(init_with_last_release(shell, releases.last_package()), APPLY)
         spec = (shell.folder / "db/muster.toml").read_text()
         db = postgresql.Database(lab, None, spec, nodes=scaled.settled(lab))
         before, [old] = (scaled.uuid(lab), scaled.fences(lab)), list_builds()

@@ -88,7 +88,7 @@ def _schedule(asked: Namespace) -> tuple[Setup, Iterable[Round]]:
         recipe.suite(None).name,
         asked.address,
         archive=workload == "postgresql",
-        volumes=workload == "postgresql" and not asked.package,  # older releases cannot format XFS
+        volumes=workload == "postgresql",
     )
     rounds = schedules.draw(asked.seed, schedules.select(setup, asked.only, asked.without))
     ends = time.monotonic() + 60 * asked.minutes

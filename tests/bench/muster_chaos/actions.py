@@ -324,13 +324,13 @@ def _drill(t: Target, steps: str = "") -> None:
     output = t.run(f"{_DRILL} --json {steps} || [ $? = {Exit.FAILED:d} ]")
     report = json.loads(output)
     t.witnesses.note("drill", t.id, f"{report['verdict']}: {report['summary']}")
-    data = report.get("data", {})  # 0.3.0 has none
-    if data.get("result") == "lost":
+    data = report["data"]
+    if data["result"] == "lost":
         t.witnesses.note("lost-token", t.id, data["detail"])
     if report["verdict"] != "passed":
         raise RefusedError(report["summary"])
     moves_data = "spare-copy" in t.workload.setup.features
-    if data and (data["result"] == "kept") != moves_data:
+    if (data["result"] == "kept") != moves_data:
         raise RefusedError(f"the drill has passed with its data {data['result']}: {data['detail']}")
 
 

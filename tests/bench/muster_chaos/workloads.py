@@ -230,11 +230,10 @@ class PostgreSQL(Workload):
 
     def _kind(self) -> Kind:
         spec = postgresql.spec(options='settings = "work_mem=4100kB"')
-        kind = Kind("chaos-postgresql", spec, packages=postgresql.UPGRADE_PACKAGES, data_disk=True)
+        kind = Kind("chaos-postgresql", spec, packages=postgresql.PACKAGES, data_disk=True)
         if not self.setup.volumes:
             return kind
-        packages = (*kind.packages, "xfsprogs")
-        return replace(kind, packages=packages, data_disk=False, volume_gib=_SIZE, boot=_MOUNT)
+        return replace(kind, data_disk=False, volume_gib=_SIZE, boot=_MOUNT)
 
     def changed_spec(self) -> str:
         return self.kind.spec.replace("4100kB", f"4{next(self._changes)}kB")

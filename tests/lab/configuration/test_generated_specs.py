@@ -121,7 +121,6 @@ def said_by(table: Mapping[str, object], prefix: str = "") -> Iterator[tuple[str
 @few
 @given(specs())
 def test_export_returns_the_founding_spec(pcs: Pcs, spec: Spec) -> None:
-    spec = replace(spec, cluster=replace(spec.cluster, edition=spec.edition))  # export names it
     assume(not problems(spec, SUBNET))
     root = pcs.founded(spec)
     found = exported_from(root, spec, cache(pcs.recommended))

@@ -3,13 +3,17 @@
 import re
 import subprocess
 from pathlib import Path
+from xml.etree.ElementTree import XML
 
 import pytest
 
-from kinds.web import PAIR
+from kinds.web import ADDRESS, PAIR, SERVICE, spec
+from muster_cli import refusal
 from muster_lab.client import CHECKOUT
 from muster_lab.image import newest_package
 from observe import bring, configuration, epoch, ids, status
+from spec_changes import push
+from typed import type_on
 
 pytestmark = [
     pytest.mark.lab,
@@ -27,6 +31,12 @@ OURS = (
 )
 STARTED = "systemctl show --property=Id,ActiveState,ActiveEnterTimestampMonotonic,MainPID"
 MEMORY = "/var/lib/musterd/record.json"
+AWSVIP = f"privip-{ADDRESS.replace('.', '-')}"
+# Without muster-aws, only a failed monitor shows that the address is lost.
+WITHOUT_WRAPPER = (
+    "sudo pcs resource op remove ID monitor",
+    "sudo pcs resource update ID awscli= op monitor interval=60s timeout=60s",
+)
 APPLICATION = Path("usr/lib/muster/app")
 # What a later version may add: a key of the spec, a word of the hello, a word of a node's facts.
 ADDED = {
@@ -82,10 +92,21 @@ def test_later_release_joins_and_its_installation_restarts_only_musterd(cluster,
         assert kept(node) == before
 
 
-def test_package_can_be_removed_and_installed_again_once_another_agent_fences(cluster):
-    lab, [node, other] = cluster.lab, ids(cluster.nodes)
-    cluster.configure('[fencing]\nagent = "fence_aws"\n')
-    assert "fence_muster" not in configuration(lab, node)
+def test_package_can_be_removed_and_installed_again_once_other_agents_do_its_work(cluster):
+    lab, dc = cluster.lab, cluster.dc().instance_id
+    unit = f'agent = "systemd:{SERVICE}"'
+    push(lab, dc, spec(size=2, distribution=True).replace(unit, f"{unit}\nnative_agent = true"))
+    type_on(lab, dc, "sudo muster apply --prune")
+    cluster.settle()
+    assert "upgrading.md" in refusal(cluster, cluster.dc(), "dpkg --remove muster")
+    for command in WITHOUT_WRAPPER:
+        type_on(lab, dc, command, ID=AWSVIP)
+    cluster.settle()
+    monitors = XML(configuration(lab, dc)).iterfind(f".//*[@id='{AWSVIP}']//op[@name='monitor']")
+    assert [(each.get("interval"), each.get("on-fail")) for each in monitors] == [("60s", None)]
+
+    holder = cluster.holder()
+    node, other = ids([holder, *cluster.others(holder)])
     limited = "grep -s max_attempts /root/.aws/config || true"
     cluster.until(lambda: cluster.run(node, limited), "the attempts of fence_aws are limited")
     cluster.healthy()
@@ -95,6 +116,8 @@ def test_package_can_be_removed_and_installed_again_once_another_agent_fences(cl
     assert (state(cluster, node), cluster.run(node, f"cat {MEMORY}")) == (before, memory)
     assert "ActiveState=active" not in cluster.run(node, f"{STARTED} musterd {OURS}")
     assert status(lab, other)["cluster"]["quorate"]
+    cluster.run(node, f"crm_resource --resource {AWSVIP} --force-check")
+    assert cluster.holder() == holder
 
     bring(lab, node, newest_package(CHECKOUT, lab.suite), "/root/muster.deb")
     cluster.run(node, "dpkg --install /root/muster.deb")

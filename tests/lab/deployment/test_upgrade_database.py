@@ -1,4 +1,4 @@
-"""A database of an older release is upgraded under a committing client."""
+"""A database of the last release is upgraded under a committing client."""
 
 import time
 
@@ -9,8 +9,8 @@ from kinds.databases import ARCHIVE, EXAMPLE, database_kind
 from muster_lab.client import CHECKOUT
 from muster_lab.image import newest_package
 from observe import bring
-from older_packages import OLDER, older_package
-from postgresql import SYSTEM_ID, UPGRADE_PACKAGES, Database, journal
+from postgresql import SYSTEM_ID, Database, journal
+from releases import last_package
 from replication import COPIED, await_slots
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(2400)]
@@ -34,14 +34,10 @@ FORGET_RUNS = (
 HAVE_RUN = f"{RUN}; test -e tuned && test -e upkept && echo yes || true"
 
 
-@pytest.mark.parametrize("release", OLDER)
-def test_upgrade_restarts_and_copies_nothing_and_mixed_releases_fail_over(release):
-    older = older_package(release)
+def test_upgrade_restarts_and_copies_nothing_and_mixed_releases_fail_over():
     spec = f'{EXAMPLE}options = {{ archive = "{ARCHIVE}" }}\n'
-    kind = database_kind(
-        "pgupgrade", spec, suite="trixie" if "+deb13" in older.name else "bookworm"
-    )
-    with found(kind, extra=UPGRADE_PACKAGES, package=older) as cluster:
+    kind = database_kind("pgupgrade", spec, suite="bookworm")
+    with found(kind, package=last_package()) as cluster:
         db = Database.of(cluster)
         with db.client() as commits:
             first, began = db.primary(), time.time()

@@ -1,4 +1,4 @@
-"""MariaDB on the shared disk of an older release is upgraded under a committing client."""
+"""MariaDB on the shared disk of the last release is upgraded under a committing client."""
 
 from dataclasses import replace
 
@@ -15,7 +15,6 @@ from muster_demo.cluster import PRIVATE
 from muster_lab.client import CHECKOUT
 from muster_lab.image import newest_package
 from observe import bring
-from older_packages import older_package
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(3000)]
 
@@ -24,13 +23,12 @@ FILES = "md5sum /var/lib/dpkg/info/muster.md5sums"
 FIRST = 1_000_000_000  # beyond the client's numbers
 
 
-@pytest.mark.parametrize("release", releases.COMPARED)
-def test_mixed_releases_fail_over_and_the_older_snapshot_restores(release, tmp_path):
-    with found(KIND, package=older_package(release)) as cluster:
+def test_mixed_releases_fail_over_and_the_older_snapshot_restores(tmp_path):
+    with found(KIND, package=releases.last_package()) as cluster:
         allow_workstation(cluster, "inspect", "operate", name="data")
         operator = Operator(cluster, tmp_path)
         operator.insert(FIRST)
-        point = take_snapshot(operator, release)
+        point = take_snapshot(operator)
 
         with mariadb.committing(cluster.lab, PRIVATE) as seen:
             seen.wait_for_commits(timeout=60)
@@ -52,17 +50,9 @@ def test_mixed_releases_fail_over_and_the_older_snapshot_restores(release, tmp_p
         cluster.healthy()
 
 
-def take_snapshot(operator, release):
-    """Take one as that release's owner would, and return its name."""
-    if release == "0.4.0":  # it has no `muster data`
-        volume, output = (
-            f"--volume-id={operator.mounted()}",
-            ("--query=SnapshotId", "--output=text"),
-        )
-        point = operator.lab.aws("ec2", "create-snapshot", volume, *output).stdout.strip()
-        operator.lab.aws("ec2", "wait", "snapshot-completed", "--snapshot-ids", point)
-        return point
-    environment = releases.environment(releases.source_of(releases.COMPARED[release]))
+def take_snapshot(operator):
+    """Take one with the last release's client, and return its name."""
+    environment = releases.environment(releases.source_of(releases.LAST))
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(source_tree, "PYTHONPATH", environment["PYTHONPATH"])
         operator.run("snapshot", "--label", "first")

@@ -1,109 +1,209 @@
-"""A running cluster is upgraded from an older release, with real timers."""
+"""Clusters of the last release are upgraded under a client, with real timers, and then migrate."""
 
-import json
 import subprocess
 from dataclasses import replace
+from xml.etree.ElementTree import XML
 
 import pytest
 
 from clusters import found
 from guides import fill, read_recipe
+from kinds.databases import EXAMPLE, database_kind
 from kinds.web import SERVICE, TRIO, spec
+from muster_cli import SAME, doctor, plan
+from muster_common.pacemaker.cib_reader import pairs
 from muster_lab.client import CHECKOUT
 from muster_lab.image import newest_package
-from muster_spec.spec.editions import NEWEST
 from observe import configuration, ids, status
-from older_packages import OLDER, older_package
-from spec_changes import push
+from postgresql import RESOURCE, Database
+from releases import last_package
+from spec_changes import FILE, push
 from typed import type_on
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
 
 UPLOAD, PRESIGN, DOWNLOAD, INSTALL, STATUS = read_recipe("upgrading", "Upgrade the nodes")
 STARTED = "systemctl show --property=Id,ActiveEnterTimestampMonotonic,MainPID"
+FILES = "md5sum /var/lib/dpkg/info/muster.md5sums"
+MIGRATION = 150  # seconds from the last upgrade
+MARK = "muster-edition"
+# The owner has limited the database's port to the VPC.
+LIMIT_SOURCES = """
+firewall-offline-cmd --add-service=high-availability
+firewall-offline-cmd --add-port=7224/tcp
+firewall-offline-cmd --add-rich-rule='rule family=ipv4 source address=10.0.0.0/16 \
+    port port=5432 protocol=tcp accept'
+systemctl enable --now firewalld
+"""
+FIREWALL = "firewall-cmd --list-all; firewall-cmd --permanent --list-all"
+# Before PostgreSQL 16, the owner creates roles through muster's functions.
+MAY_CREATE_ROLES = """select rolcreaterole, has_schema_privilege(r.oid, n.oid, 'usage')
+from pg_roles r, pg_namespace n where rolname = '{user}' and nspname = 'muster'"""
 
 
-@pytest.mark.parametrize("release", OLDER)
-def test_upgrade_newcomer_and_newest_edition_disturb_nothing_and_a_failover_works(release):
-    older = older_package(release)
-    suite = "trixie" if "+deb13" in older.name else "bookworm"
-    kind = replace(TRIO, name="upgrade", scaled=False, suite=suite)
-    with found(kind, package=older) as cluster:
-        mark, edition = cluster.mark(), edition_of(cluster, cluster.dc())
-        upgrade(cluster)
-        checks = cluster.run(cluster.dc(), "muster doctor --json || true")
-        assert ("edition-outdated" in checks) == (edition < NEWEST)
-        [newcomer] = cluster.launch()
-        cluster.healthy()
-        cluster.run(newcomer, "muster plan")
-        assert edition_of(cluster, newcomer) == edition
-        assert cluster.disturbances(mark) == []
+def test_database_of_edition_5_keeps_every_row_and_gets_the_commit_fence():
+    kind = database_kind("updb", in_edition(EXAMPLE, 5), suite="bookworm", scaled=False)
+    with found(kind, package=last_package()) as cluster:
+        lab, db = cluster.lab, Database.of(cluster)
+        cluster.everywhere(LIMIT_SOURCES)
+        lab.sync()
+        with db.client() as commits:
 
-        move_to_the_newest_edition(cluster, edition)
+            def fail_over():
+                lost = db.primary()
+                lab.kill(lost.instance_id)
+                db.until(lambda: db.promoted() in db.others(lost), "another primary")
+                db.assert_recovers(commits)
+                return db.primary()
+
+            def read_access():
+                rights = db.psql(db.primary(), MAY_CREATE_ROLES.format(**db.login()))
+                return rights, cluster.everywhere(FIREWALL)
+
+            access = read_access()
+            assert access[0]
+            last = upgrade_all_but_one(cluster, db.primary(), fail_over)
+            cluster.run(last, "pcs resource defaults update resource-stickiness=200")
+            former, mark = cluster.run(last, "pcs cluster cib"), cluster.mark()
+            upgrade(cluster, last)
+            await_migrated_database(cluster, mark)
+            assert read_access() == access
+
+            record = f"crm_attribute --name=muster-replication-{RESOURCE} --query --quiet"
+            db.until(lambda: "is_fenceable" in cluster.run(last, record), "it can be fenced", 60)
+            lost = db.primary()
+            lab.hold_stops(lost.instance_id)
+            lab.freeze(lost.instance_id)
+            replace(db, nodes=db.others(lost)).primary(120)
+            commits.wait_for_commits(timeout=120)
+            assert lab.node(lost.instance_id).state == "stopping"
+            lab.land_stops(lost.instance_id)
+            db.until(lambda: lab.node(lost.instance_id).state == "running", "muster has started it")
+            db.assert_recovers(commits)
+
+            mark = cluster.mark()
+            cluster.run(last, "cat > /root/cib; pcs cluster cib-push --config /root/cib", former)
+            await_migrated_database(cluster, mark)
+            db.assert_recovers(commits)
+        cluster.run(last, "pcs resource defaults update resource-stickiness=100")
+        assert_empty_plan(cluster)
+
+
+def test_web_cluster_of_edition_1_keeps_its_agents_until_its_owner_changes_them():
+    kind = replace(TRIO, name="upweb", spec=in_edition(spec(), 1), scaled=False)
+    with found(kind, package=last_package()) as cluster:
+
+        def fail_over():
+            lost = cluster.holder()
+            cluster.lab.kill(lost.instance_id)
+            cluster.until(lambda: cluster.holder() != lost, "another node answers", 300)
+            cluster.healthy()
+            return cluster.holder()
+
+        agents = read_agents(cluster)
+        assert agents == {"fence_aws", "awsvip", "IPaddr2", SERVICE}
+        last = upgrade_all_but_one(cluster, cluster.holder(), fail_over)
         mark = cluster.mark()
-        apply(cluster, spec(health='"http://localhost/"'))
-        assert cluster.disturbances(mark) == []
+        upgrade(cluster, last)
+        values = await_migration(cluster, "muster-migration", mark)
+        assert (values.get(MARK), values["stonith-max-attempts"]) == (None, "1000000")
+        assert read_agents(cluster) == agents
+        assert_empty_plan(cluster)
+        assert "edition-outdated" in doctor(cluster, cluster.dc())
 
-        holder = cluster.holder()
-        cluster.lab.kill(holder.instance_id)
-        assert cluster.holder() != holder
+        dc, mark = cluster.dc(), cluster.mark()
+        push(cluster.lab, dc.instance_id, in_edition(spec(), 6))
+        cluster.run(dc, "muster apply")
+        cluster.settle()
+        cluster.healthy()
+        cluster.holder()
+        assert read_agents(cluster) == {"fence_muster", "awsaddress", "service"}
+        assert sum(x.endswith((SERVICE, "went down")) for x in cluster.disturbances(mark)) == 1
+        assert cluster.lab.calls(action="UnassignPrivateIpAddresses") == []
+        assert_empty_plan(cluster)
+        assert "edition-outdated" not in doctor(cluster, cluster.dc())
 
 
-def publish(lab, package):
-    """Upload a package to a private bucket, and return its URL."""
-    script = f"aws s3 mb s3://$BUCKET >&2; {UPLOAD} >&2; {PRESIGN}"
+def in_edition(text, number):
+    return text.replace("[cluster]\n", f"[cluster]\nedition = {number}\n")
+
+
+def upgrade_all_but_one(cluster, holder, fail_over):
+    """Fail over to the last release and back, and return the member that still has it."""
+    values = read_values(cluster)
+    upgrade(cluster, holder)
+    last = fail_over()
+    upgrade(cluster, *cluster.others(holder, last))
+    fail_over()
+    assert cluster.dc() != last  # it has just booted
+    assert_empty_plan(cluster)
+    assert not [code for code in cluster.codes(cluster.dc()) if code.startswith("drift-")]
+    assert read_values(cluster) == values
+    return last
+
+
+def publish(lab):
+    """Upload this checkout's package to a private bucket, and return its URL."""
+    package = newest_package(CHECKOUT, lab.suite)
+    script = f"aws s3 mb s3://$BUCKET >&2 || true; {UPLOAD} >&2; {PRESIGN}"
     command = ("sh", "-ec", fill(script, BUCKET="packages", PACKAGE=package.name))
     placed = lab.place_command("bastion", command)
     return subprocess.check_output(placed, cwd=package.parent, text=True).strip()
 
 
-def upgrade(cluster):
-    """Install the package on each node in turn: musterd restarts, and the spec still matches."""
-    lab, nodes = cluster.lab, ids(cluster.nodes)
+def upgrade(cluster, node):
+    """Install the package as the guide says: musterd restarts, and nothing else changes."""
+    lab, mark = cluster.lab, cluster.mark()
 
-    def state():
-        known = [status(lab, node)["cluster"] for node in nodes]
-        units = cluster.everywhere(f"{STARTED} corosync pacemaker pcsd {SERVICE}")
-        identities = [(each["uuid"], each["spec_digest"]) for each in known]
-        return units, identities, configuration(lab, nodes[0])
+    def read_kept():
+        known = [status(lab, each)["cluster"] for each in ids(cluster.nodes)]
+        kept = cluster.run(node, f"{STARTED} corosync pacemaker pcsd; cat {FILE}")
+        return kept, [(each["uuid"], each["spec_digest"]) for each in known]
 
-    before, url = state(), publish(lab, newest_package(CHECKOUT, lab.suite))
-    for node in cluster.nodes:
-        daemon = cluster.run(node, f"{STARTED} musterd")
-        type_on(lab, node, DOWNLOAD, URL=url)
-        type_on(lab, node, INSTALL)
-        cluster.healthy()
-        type_on(lab, node, STATUS)
-        cluster.run(node, "muster plan")
-        assert cluster.run(node, f"{STARTED} musterd") != daemon
-    assert state() == before
+    def read_replaced():
+        return {cluster.run(node, script) for script in (FILES, f"{STARTED} musterd")}
 
-
-def move_to_the_newest_edition(cluster, edition):
-    mark = cluster.mark()
-    apply(cluster, spec())
-    assert edition_of(cluster, cluster.dc()) == NEWEST
-    cib = configuration(cluster.lab, cluster.dc().instance_id)
-    assert all(agent in cib for agent in ("fence_muster", "awsaddress", 'type="service"'))
-    assert not any(word in cib for word in ("fence_aws", "awsvip", "stop-orphan", '"systemd"'))
-    assert cluster.lab.calls(action="UnassignPrivateIpAddresses") == []
-    disturbances = cluster.disturbances(mark)
-    if edition < 3:  # the agents are replaced, which restarts the service once
-        assert sum(each.endswith((SERVICE, "went down")) for each in disturbances) <= 1
-    else:
-        assert disturbances == []
+    kept, replaced = read_kept(), read_replaced()
+    type_on(lab, node, DOWNLOAD, URL=publish(lab))
+    type_on(lab, node, INSTALL)
+    lab.sync()  # a power cut follows
+    cluster.healthy()
+    type_on(lab, node, STATUS)
+    assert read_replaced().isdisjoint(replaced)
+    assert (read_kept(), cluster.disturbances(mark)) == (kept, [])
 
 
-def apply(cluster, text):
-    """Apply a spec in the newest edition, following docs/upgrading.md."""
-    dc = cluster.dc().instance_id
-    push(cluster.lab, dc, text.replace("[cluster]", f"[cluster]\nedition = {NEWEST}"))
-    cluster.run(dc, "muster apply")
+def await_migration(cluster, name, mark):
+    """Wait until a resource default records the migration, and return all values."""
+    seconds = cluster.until(lambda: read_values(cluster).get(name) == "6", "it migrates", MIGRATION)
+    print(f"migrated after {seconds:.0f} s")
     cluster.settle()
     cluster.healthy()
-    cluster.everywhere("muster plan")
+    assert cluster.disturbances(mark) == []
+    return read_values(cluster)
 
 
-def edition_of(cluster, node):
-    config = json.loads(cluster.run(node, "muster config --json"))
-    return config["spec"]["cluster"].get("edition", 1)  # 0.1.0 has no editions
+def await_migrated_database(cluster, mark):
+    values = await_migration(cluster, MARK, mark)
+    assert (values["transition-delay"], values["resource-stickiness"]) == ("50ms", "200")
+
+
+def assert_empty_plan(cluster):
+    shown = plan(cluster, cluster.dc(), SAME)
+    assert (shown["commands"], shown["differences"]) == ([], [])
+
+
+def read_configuration(cluster):
+    return XML(configuration(cluster.lab, cluster.nodes[0].instance_id))
+
+
+def read_values(cluster):
+    """Return the cluster's properties and resource defaults."""
+    root = read_configuration(cluster)
+    properties = pairs(root, "crm_config/*[@id='cib-bootstrap-options']")
+    properties.pop("last-lrm-refresh", None)
+    return properties | pairs(root, "rsc_defaults/*")
+
+
+def read_agents(cluster):
+    return {each.get("type") for each in read_configuration(cluster).iter("primitive")}

@@ -1,7 +1,6 @@
-"""A cluster of 0.4.0 has a queue and two more services on one disk. Its spec never changes."""
+"""An upgraded cluster has a queue and two more services on one disk. Its spec never changes."""
 
 import json
-import subprocess
 import tomllib
 
 import pytest
@@ -15,10 +14,10 @@ from muster_demo.cluster import PRIVATE
 from muster_lab.client import CHECKOUT
 from muster_lab.image import newest_package
 from observe import bring, status
+from releases import last_package
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(3000)]
 
-OLDER = "build/released/63d17361.deb"
 SERVER = f"""#!/usr/bin/python3
 import http.server, json, os, socket
 
@@ -57,6 +56,7 @@ data = {{ directory = "/srv/{0}", on = "data" }}
 SPEC = f"""[cluster]
 name = "queue"
 size = 3
+edition = 4 # with it, 0.6.0 omits checks that the upgrade brings
 
 [[shared_disk]]
 name = "data"
@@ -98,8 +98,7 @@ def fail_over(cluster, *services):
 
 
 def test_upgraded_cluster_fails_over_with_an_empty_queue_and_beside_a_refused_service():
-    subprocess.run(("make", "--quiet", "-C", CHECKOUT, OLDER), check=True)
-    with found(QUEUE, package=CHECKOUT / OLDER) as cluster:
+    with found(QUEUE, package=last_package()) as cluster:
         digest = status(cluster.lab, cluster.dc().instance_id)["cluster"]["spec_digest"]
         upgrade_and_empty_the_queue(cluster)
         holder = fail_over(cluster, *COMMANDS)

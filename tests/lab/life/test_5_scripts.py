@@ -1,4 +1,4 @@
-"""The scripts of docs/reference/scripting.md, today's and every release's, run on the members."""
+"""The scripts of docs/reference/scripting.md, today's and the last release's, run on members."""
 
 import subprocess
 from collections.abc import Callable, Iterator
@@ -11,8 +11,7 @@ from clusters import Cluster
 from grown import conductor_of, events, holder_of
 from muster_api.constants import Exit
 from muster_common.messages.cluster.running import RESOURCE_UNMANAGED
-from muster_common.messages.phases import ACTION_RECOVERED
-from observe import Document, ids, said, status, until, wait_for, wait_until
+from observe import Document, ids, said, status, until, wait_for
 from scripting import Script, playbook, scripts
 from vault import ADDRESS, CLUSTER
 
@@ -117,29 +116,6 @@ def test_shell_follows_the_crash_and_the_failover(web: Cluster, script: Script) 
     assert kinds <= {each["kind"] for each in wanted}
     with running(web, script) as lines:
         assert [next(lines) for _ in wanted] == [each["message"] for each in wanted]
-
-
-@versions("follow-findings")
-def test_shell_follows_a_failed_operation_of_musterd(web: Cluster, script: Script) -> None:
-    lab, node = web.lab, web.nodes[0]
-
-    def findings() -> list[Document]:
-        return [each for each in events(web, node) if each["kind"] == "finding"]
-
-    def read_fails() -> bool:
-        # Asks for a read of EC2, which musterd skips if it has just made one.
-        lab.run(node.instance_id, "muster", "join", "--no-check")
-        reads = [each["fields"] for each in findings() if each["fields"]["topic"] == "instances"]
-        return bool(reads) and reads[-1]["code"] != ACTION_RECOVERED.code
-
-    with running(web, script) as lines:
-        denied = {"code": "UnauthorizedOperation", "status": 403}
-        lab.fault("DescribeInstances", caller=node.instance_id, **denied)
-        wait_until(lab, read_fails, "musterd reports the failed read")
-        lab.clear_faults()
-        wait_until(lab, lambda: not read_fails(), "musterd reports that it works again")
-        wanted = [each["message"] for each in findings()]
-        assert [next(lines) for _ in wanted] == wanted
 
 
 @versions("python-status")

@@ -68,7 +68,7 @@ class Member:
         self.paths.corosync_conf.write_text(f"totem {{\ncluster_uuid: {uuid}\n}}\n")
 
     def write(self, entry):
-        """Change the ledger as 0.5.0 does."""
+        """Change the ledger without a new stamp, as a manual edit does."""
         self.tools.run(live.create_or_modify("crm_config", data_ledger.to_element(entry)))
 
     def push(self, cib):

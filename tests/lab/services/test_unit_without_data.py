@@ -2,7 +2,7 @@
 
 import pytest
 
-from data_findings import NOT_ON_STORE, STAYS_BEHIND, await_finding, await_no_finding, findings
+from data_findings import NOT_ON_STORE, await_finding, await_no_finding
 from kinds.services import SPEC, WORKERS, holder_of
 from muster_cli import refusal
 
@@ -16,23 +16,13 @@ ExecStart=/bin/sh -c 'exec 3<>{DIRECTORY}/zone.db; while echo row >&3; do sleep 
 RESOURCE = '[[resource]]\nid = "mirror"\nagent = "systemd:mirror"\n'
 
 
-def test_its_database_holds_a_move_only_from_edition_5_on(cluster):
+def test_its_database_holds_a_move(cluster):
     cluster.write({"/etc/systemd/system/mirror.service": UNIT})
     cluster.defer(cluster.everywhere, f"rm -rf {DIRECTORY}")
-    cluster.configure(f"{SPEC}edition = 4\n{RESOURCE}")
+    cluster.configure(SPEC + RESOURCE)
     first = cluster.named(holder_of(cluster, "mirror"))
     second = cluster.others(first)[0]
-    assert await_finding(cluster, second, STAYS_BEHIND, DIRECTORY)["severity"] == "warning"
-    cluster.run(second, "muster wait --for healthy --timeout 60")
-    cluster.run(second, f"muster move mirror {second.hostname}")
-    assert holder_of(cluster, "mirror") == second.hostname
-
-    cluster.configure(f"{SPEC}edition = 5\n{RESOURCE}")
-    cluster.until(
-        lambda: [each["code"] for each in findings(cluster, first)] == [NOT_ON_STORE] * 2,
-        "the files of both nodes are errors",
-        180,
-    )
+    assert await_finding(cluster, second, NOT_ON_STORE, DIRECTORY)["severity"] == "error"
     assert DIRECTORY in refusal(cluster, first, "muster move mirror")
 
     cluster.configure(SPEC)

@@ -69,7 +69,7 @@ def load_as_musterd() -> dict[str, Any]:
     os.setegid(account.pw_gid)
     os.seteuid(account.pw_uid)
     try:
-        settings = loader.load(Tags("shop")).in_edition(loader.editions.NEWEST)
+        settings = loader.load(Tags("shop"))
     except MusterError as error:
         return {"code": error.code}
     finally:

@@ -273,7 +273,7 @@ def _id(node: Node | str) -> str:
 def found(kind: Kind, **options: object) -> Iterator[Cluster]:
     """Found a cluster in its own lab, and yield it once it is healthy and its service answers.
 
-    `options` override those of `own_lab`, such as `package=` for an older release.
+    `options` override those of `own_lab`, such as `package=` for the last release.
     """
     suffix = re.sub(r"[^a-z0-9]", "", kind.name)[:8]
     options = {"suite": kind.suite, "extra": kind.packages, "pace": PACES[kind.pace], **options}

@@ -17,7 +17,6 @@ from muster_lab.views import Node
 from observe import PATIENCE, ids, own_lab, spec_as_user_data, tags, wait_for, wait_until
 
 PACKAGES = ("postgresql", "pgbackrest", "xfsprogs")
-UPGRADE_PACKAGES = ("postgresql", "resource-agents-paf", "pgbackrest")  # 0.3.0 calls PAF
 CLUSTER, RESOURCE = "postgres", "db"
 ADDRESS, OVERLAY = "10.0.0.100", "192.168.10.10"
 ROUTE_TABLE = "rtb-0123456789abcdef0"  # in a spec, it stands for the lab's route table

@@ -1,4 +1,4 @@
-"""The scripts of docs/reference/scripting.md, today's and each release's, and Ansible."""
+"""The scripts of docs/reference/scripting.md, today's and the last release's, and Ansible."""
 
 import json
 import os
@@ -21,7 +21,6 @@ PURPOSES = {
     "nightly": "run-the-nightly-job",
     "banner": "jq -r '.findings[]",
     "follow-incidents": 'IN("lost"',
-    "follow-findings": '.kind == "finding"',
     "python-status": "Client().status()",
     "python-wait": "Client().wait(",
     "python-problems": "Client().problems()",
