@@ -85,7 +85,6 @@ def obstacles(cib: Element) -> tuple[str, ...]:
         others=_list_others(cib),
     )
     found = tuple(setup.find_obstacles())
-    # Under a lower mark, a member that is not upgraded yet votes without the fence's guards.
     if setup.has_database and cib_reader.stored_mark(cib) < _GUARDED_MARK:
         return ("the cluster's configuration is not migrated yet", *found)
     return found
