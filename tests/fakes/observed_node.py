@@ -134,6 +134,12 @@ class ObservedNode:
         """Return the causes in the first field of the attributes."""
         return [value.partition(":")[0] for value in self.attributes.values()]
 
+    def store_as_warnings(self):
+        """Store each report as `beside`, with its cause appended."""
+        for name, value in self.attributes.items():
+            cause, _, rest = value.partition(":")
+            self.attributes[name] = f"beside:{rest}:{cause}"
+
     def look_for_drill(self, paths=()):
         """Return the answer and the detail of the reply to a drill's `look`."""
         resources = ("app", *(f"bind{index}" for index in range(len(self.directories))))

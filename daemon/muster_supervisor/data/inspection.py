@@ -108,7 +108,7 @@ class Inspector:
         for stray, cause in tracker.look_back(node, following):
             self.read_spec()
             if self._spec is not None and not self.is_declared(resource, stray.path, node):
-                yield self._report(tracker, stray, cause, layout)
+                yield self._report(tracker, stray, cause)
 
     def is_declared(self, resource: str, path: str, node: MountMap) -> bool:
         """Return True if the spec, as last read, lets a path stay on the node."""

@@ -134,8 +134,7 @@ def test_guess_that_is_stored_as_a_warning_is_not_rewritten_during_a_first_copy(
     node.start(DATABASE)
     node.turns(6)
     node.stop()
-    [(name, value)] = node.attributes.items()
-    node.attributes[name] = f"beside:{value.partition(':')[2]}:database"
+    node.store_as_warnings()
     node.restart_supervisor()
     node.configure(directories=[RIGHT], is_copying=True)
     assert (node.turns(), node.count("crm_attribute")) == ({RIGHT: Cause.DATABASE}, 1)

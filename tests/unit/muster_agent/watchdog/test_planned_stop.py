@@ -109,11 +109,11 @@ def test_stop_notices_a_simultaneous_one_and_gives_up_on_a_silent_member(armed):
     assert fails(armed.promise.before_stop, messages.MEMBERS_STILL_ARMED).params["nodes"] == "n3"
 
 
-def test_stop_outwaits_the_longest_stop_of_an_older_release(armed):
+def test_stop_waits_for_an_armed_member_that_is_shutting_down(armed):
     armed.corosync.with_pacemaker = {1, 2}
     armed.set_transient(2, "shutdown", "1798000000")
-    armed.events[armed.now + 1000] = lambda: armed.corosync.with_pacemaker.remove(2)
-    assert 1000 <= seconds_before_stop(armed) < 1002
+    armed.events[armed.now + 50] = lambda: armed.corosync.with_pacemaker.remove(2)
+    assert 50 <= seconds_before_stop(armed) < 52
 
 
 def test_stop_in_a_minority_neither_waits_nor_disarms(armed):
