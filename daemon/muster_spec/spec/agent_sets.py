@@ -115,7 +115,10 @@ def differ_in_agents(
 ) -> bool:
     """Return False if the values of `KEY` in two specs' keys select the same agents."""
     sets = {min(of_keys(keys), NATIVE_UNITS + 1) for keys in (one, other)}
-    return (len(sets) > 1 and not ignore_number) or _list_kept(one) != _list_kept(other)
+    if len(sets) > 1 and not ignore_number:
+        return True
+    # The distribution's set lists no agents.
+    return DISTRIBUTION not in sets and _list_kept(one) != _list_kept(other)
 
 
 def _list_kept(keys: Mapping[str, str]) -> str:

@@ -2,14 +2,17 @@
 
 from collections.abc import Iterator
 
+from muster_common.errors import MusterError
+from muster_common.messages.migration import MIGRATION_PENDING
 from muster_common.model.steps import Verb
+from muster_common.safety import holds
 from muster_spec.protocol.helper_protocol import ConfigureParams
 from muster_spec.spec.schema import Tags
 from musterd.actions.action_spec import ActionSpec, Progress
 from musterd.actions.tools import Tools
 from musterd.events import work
 from musterd.events.event import Event
-from musterd.state import cluster_peers, queries, required
+from musterd.state import activities, cluster_peers, queries, required
 from musterd.state.node_state import NodeState, Topic
 
 TOPIC = Topic("migrate")
@@ -31,6 +34,8 @@ def _due(state: NodeState) -> Iterator[tuple[str, float]]:
 async def _migrate(tools: Tools, state: NodeState, _target: str, progress: Progress) -> Event:
     if not _is_wanted(state):
         return work.NothingDone()
+    if reason := holds.reason(holds.Action.MIGRATE, activities.of(state)):  # root sees no hang
+        raise MusterError(MIGRATION_PENDING(why=reason.description))
     tags, digest = state.tags or Tags(), queries.digest_of(state)
     params = ConfigureParams(required.identity(state), tags, digest)
     await tools.ports.helper.change(Verb.MIGRATE, params, progress)
