@@ -6,7 +6,6 @@ from pathlib import Path
 import pytest
 
 from generated_specs import commands, problems
-from muster_spec.spec.editions import NEWEST
 from muster_spec.spec.loader import load
 from muster_spec.spec.schema import Spec, Tags
 from muster_spec.tables.resources import services
@@ -16,7 +15,7 @@ SUBNET, VPC = IPv4Network("10.0.0.0/24"), IPv4Network("10.0.0.0/16")
 
 
 def loaded(file: Path) -> Spec:
-    return load(Tags(), file.with_name("none.toml"), file).in_edition(NEWEST).spec
+    return load(Tags(), file.with_name("none.toml"), file).spec
 
 
 @pytest.mark.parametrize("file", EXAMPLES, ids=lambda file: file.stem)

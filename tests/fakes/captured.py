@@ -88,6 +88,7 @@ def honest(node: FakeMember) -> dict[Verb, tuple[Any, ...]]:
         Verb.RESUME: (wire.RebootParams(IDENTITY, MEMBERS[0].name),),
         Verb.EXPORT: (wire.ExportParams(adoption=True),),
         Verb.ADOPT: (compare.configure,),
+        Verb.MIGRATE: (compare.configure,),
         Verb.TAKE_SPEC: (wire.TakeSpecParams(IDENTITY),),
         Verb.SHARE_SPEC: (wire.ShareSpecParams(IDENTITY, "0" * 64),),
         Verb.INHERIT_SPEC: (wire.InheritSpecParams(OTHER, wire.SharedSpec("AAAA", "AAAA")),),

@@ -15,6 +15,7 @@ from muster_helper.cluster import cib
 from muster_spec.cib import pcs
 from muster_spec.plan import build, diff, read
 from muster_spec.protocol.members import Member
+from muster_spec.spec.agent_sets import DISTRIBUTION
 from muster_spec.spec.cluster_tables import QuorumDevice
 from muster_spec.spec.digest import differing
 from muster_spec.spec.loader import Settings, load
@@ -68,8 +69,8 @@ def on_node() -> tuple[tuple[str, ...], ...]:
 
 
 def settings(name: str) -> Settings:
-    """Return one of the two specs: `spec` or `changed`."""
-    return load(Tags(), STACKS / "none", STACKS / f"{name}.toml")
+    """Return one of the two specs: `spec` or `changed`, with the distribution's agents."""
+    return load(Tags(), STACKS / "none", STACKS / f"{name}.toml").for_cluster(DISTRIBUTION)
 
 
 def commands(spec: Settings, parameters: Mapping[str, list[str]]) -> tuple[PcsCommand, ...]:

@@ -84,6 +84,7 @@ GOOD: dict[Verb, dict[str, Any]] = {
     Verb.RESUME: {"identity": IDENTITY, "node": "ip-10-0-0-11"},
     Verb.EXPORT: {"adoption": True},
     Verb.ADOPT: CONFIGURE,
+    Verb.MIGRATE: CONFIGURE,
     Verb.TAKE_SPEC: {"identity": IDENTITY},
     Verb.SHARE_SPEC: {"identity": IDENTITY, "challenge": "0" * 64},
     Verb.INHERIT_SPEC: {

@@ -25,7 +25,6 @@ from muster_common.model.cloud import Contact, Instance, InstanceState
 from muster_common.model.cluster import ClusterState, Phase
 from muster_common.model.steps import Verb
 from muster_spec.protocol.members import FoundingDecision
-from muster_spec.spec import editions
 from muster_spec.spec.loader import Settings, load
 from muster_spec.spec.schema import Tags
 from musterd.adapters.node.clock import SystemClock, SystemRandom
@@ -62,7 +61,7 @@ def decision(uuid: str = "ab" * 16) -> FoundingDecision:
 def hello_of(own_id: str) -> Hello:
     """Return the hello of a founder that agrees about everything."""
     said = samples.hello(ROSTER.index(own_id) + 1, Phase.ELECTING)
-    keys = {editions.KEY: str(editions.NEWEST)}
+    keys = settings().keys
     return replace(said, address=ADDRESS, spec_digest=settings().digest, spec_keys=keys)
 
 

@@ -29,22 +29,21 @@ cluster_name = ''
 '''"""
 
 
-def loaded(options, edition=4):
+def loaded(options):
     settings, problems = loader.examine(
         Tags(), [("file", loader.parse(f"{HEAD}{options}".encode(), "file"))]
     )
     assert not problems
-    return settings.resolved(edition)
+    return settings
 
 
-def as_the_agent_of_0_3_0_reads(options, edition=4):
-    text = loaded(options, edition).spec.resource[0].options["settings"]
+def as_the_agent_reads(options):
+    text = loaded(options).spec.resource[0].options["settings"]
     assert text.isprintable()
-    assert postgresql_settings.rewritten(text, mends=edition == 4) == text  # as after an export
+    assert postgresql_settings.rewritten(text) == text  # as after an export
     return dict(word.split("=", 1) for word in shlex.split(text))
 
 
-@pytest.mark.parametrize("edition", [1, 4])
 @pytest.mark.parametrize(
     ("options", "expected"),
     [
@@ -82,8 +81,8 @@ def as_the_agent_of_0_3_0_reads(options, edition=4):
         ),
     ],
 )
-def test_new_forms_are_rewritten_in_every_edition(options, expected, edition):
-    assert as_the_agent_of_0_3_0_reads(options, edition) == expected
+def test_new_forms_are_rewritten(options, expected):
+    assert as_the_agent_reads(options) == expected
 
 
 @pytest.mark.parametrize(
@@ -96,11 +95,10 @@ def test_new_forms_are_rewritten_in_every_edition(options, expected, edition):
         ("cluster_name='it''s'", {"cluster_name": "it's"}),
     ],
 )
-def test_misread_text_is_mended_only_from_edition_4(text, meant):
+def test_misread_text_is_mended(text, meant):
     options = f'settings = """{text} """'
-    assert as_the_agent_of_0_3_0_reads(options) == meant
-    assert loaded(options, 3).spec.resource[0].options["settings"] == f"{text} "
-    assert loaded(options, 3).digest == loaded(options).digest
+    assert as_the_agent_reads(options) == meant
+    assert loaded(options).written.resource[0].options["settings"] == f"{text} "
 
 
 @pytest.mark.parametrize(
@@ -137,13 +135,12 @@ def test_setting_among_the_options_is_refused_offline():
 
 
 @pytest.mark.parametrize("value", ["false", '"None"'])
-def test_secret_is_turned_off_from_edition_4(value):
+def test_secret_is_turned_off(value):
     assert loaded(f"secret_id = {value}").spec.resource[0].options == {"secret_id": "none"}
-    assert loaded(f"secret_id = {value}", 3).spec.resource[0].options != {"secret_id": "none"}
 
 
-def test_policy_allows_the_secret_of_every_edition():
-    """From edition 4 on, `true` selects the default secret; before, it was a name."""
+def test_policy_allows_the_secret_that_a_cib_may_name():
+    """`true` selects the default secret, but an existing cluster may have it as a name."""
     content = f"{HEAD}secret_id = true".encode()
     report = checker.check(content, "muster.toml", checker.Given(), build=False)
     allowed = str(policy.for_spec(report.oldest, "eu-west-1", "123456789012"))

@@ -25,6 +25,7 @@ from muster_common.messages.tables.resources import OPTION_MISSING
 from muster_helper.survey import survey
 from muster_spec.protocol.helper_protocol import SurveyParams
 from muster_spec.protocol.node_facts import CorosyncConfig
+from muster_spec.spec.agent_sets import DISTRIBUTION
 
 
 def test_a_fresh_node(node: FakeNode) -> None:
@@ -90,7 +91,7 @@ def test_each_missing_prerequisite_names_a_package_of_this_release(
     (node.root / "etc/os-release").write_text(release)
     node.answers["apt-cache"] = RunResult(0, "", "")
     (node.root / gone).unlink()
-    [problem] = survey(node.host(), SurveyParams(edition=1)).missing
+    [problem] = survey(node.host(), SurveyParams(agent_set=DISTRIBUTION)).missing
     assert (problem.code, problem.params["command"]) == (PACKAGE_MISSING.code, command)
 
 
@@ -99,18 +100,18 @@ def test_fence_agents_package_is_looked_up_on_debian(node: FakeNode) -> None:
     (node.root / "etc/os-release").write_text(DEBIAN)
     (node.root / "usr/sbin/fence_aws").unlink()
     node.answers["apt-cache"] = RunResult(0, "fence-agents-aws\n", "")
-    [problem] = survey(node.host(), SurveyParams(edition=1)).missing
+    [problem] = survey(node.host(), SurveyParams(agent_set=DISTRIBUTION)).missing
     assert problem.params["command"].endswith("apt install fence-agents-aws")
 
 
 def test_awss_own_cli_is_linked_to_the_agents_path(node: FakeNode) -> None:
     (node.root / "usr/sbin/aws").unlink()
-    [problem] = survey(node.host(), SurveyParams(edition=1)).missing
+    [problem] = survey(node.host(), SurveyParams(agent_set=DISTRIBUTION)).missing
     assert problem.code == AWS_CLI_MISSING.code
     aws = node.root / "usr/local/bin/aws"
     aws.parent.mkdir(parents=True)
     aws.touch()
-    [problem] = survey(node.host(), SurveyParams(edition=1)).missing
+    [problem] = survey(node.host(), SurveyParams(agent_set=DISTRIBUTION)).missing
     assert problem.code == AWS_CLI_ELSEWHERE.code
     assert "ln -s /usr/local/bin/aws /usr/bin/aws" in problem.fix
 

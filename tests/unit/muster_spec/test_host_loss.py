@@ -28,7 +28,7 @@ def check(text, size=3):
     [
         (DATABASE, 3, "yes", "standbys refuse"),
         (DATABASE + FALLBACK, 3, "yes", "standbys refuse"),
-        ("edition = 5\n" + DATABASE, 3, "no", "edition"),
+        ("edition = 5\n" + DATABASE, 3, "yes", "standbys refuse"),
         (DATABASE + "options = { min_copies = 1 }", 3, "no", "min_copies"),
         (DATABASE + UNIT, 3, "no", "also run web"),
         (DATABASE + UNIT + FALLBACK, 3, "yes", "assuming"),

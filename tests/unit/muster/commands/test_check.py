@@ -67,7 +67,7 @@ def test_a_shipped_example_is_valid_without_warnings(check, example):
 def test_valid_file_gets_a_summary_and_the_unchecked_items(muster):
     code, out, _ = muster("check", f'{WEB}[[address]]\nprivate_ip = "10.0.0.68"\n')
     assert code == 0
-    assert out.startswith("spec: valid\n  cluster      web, 3 founders, edition 6\n")
+    assert out.startswith("spec: valid\n  cluster      web, 3 founders\n")
     assert "  addresses    10.0.0.68\n" in out
     assert "that the addresses are free and in the subnet" in out
     assert "pcs is not installed" in out

@@ -79,10 +79,10 @@ def test_key_that_the_spec_does_not_use_is_refused(run, option):
 @pytest.mark.parametrize(
     ("cluster", "address", "needed"),
     [
-        ("", "", True),  # the cluster may be of the first edition
+        ("", "", True),  # the cluster may have the distribution's agents
         ("", 'agent = "muster"', False),
-        ("edition = 2", "", False),
-        ("edition = 2", 'agent = "distribution"', True),
+        ("edition = 6", "", False),
+        ("edition = 6", 'agent = "distribution"', True),
     ],
 )
 def test_elastic_ip_may_be_disassociated_only_where_awseip_may_run(run, cluster, address, needed):

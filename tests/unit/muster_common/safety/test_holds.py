@@ -3,6 +3,7 @@
 Each attempt puts one real caller into a cluster with one activity, and returns whether it acted.
 """
 
+import asyncio
 import time
 from contextlib import suppress
 from dataclasses import asdict, replace
@@ -45,6 +46,7 @@ from muster_helper.maintenance import (
     export_cluster,
     fence_node,
     follow_group,
+    migrate_cib,
     reboot_node,
 )
 from muster_helper.repair import rules as repairs
@@ -61,6 +63,7 @@ from muster_supervisor.duties.drill import DrillKill
 from muster_supervisor.duties.drill_data import DrillData
 from muster_supervisor.duties.growth import GrowthWatch, MountedVolume
 from muster_supervisor.retry import failures
+from musterd.actions import migration
 from musterd.lifecycle.scaling_rules import Act
 from musterd.operations import fence_verification, maintenance, reboots
 from musterd.operations.requests import Requests
@@ -236,6 +239,16 @@ def accept_apply(kind):
     return is_accepted(lambda: requests.apply(state, "anna", "0" * 64, restart=False))
 
 
+def ask_for_migration(kind):
+    state, tools = in_musterd(formed(), kind), Mock()
+    state = replace(state, facts=replace(state.facts, needs_migration=True))
+    return reaches(
+        tools.ports.helper,
+        "change",
+        lambda: asyncio.run(migration.MIGRATE.run(tools, state, "", print)),
+    )
+
+
 MUSTERD = {
     Action.GIVE_UP_INSTANCE: partial(
         scales, Act.REPORT, B, test_scaling.unstartable(), [SERVING] * 3, seconds=600
@@ -253,6 +266,7 @@ MUSTERD = {
     Action.VACATE: partial(request, Work.STANDBY),
     Action.REQUEST_REBOOT: partial(request, Work.REBOOT),
     Action.APPLY: accept_apply,
+    Action.MIGRATE: ask_for_migration,
 }
 
 # --- root ---
@@ -299,6 +313,15 @@ def apply(node):
     return reaches(apply_plan, "compared", lambda: apply_plan.apply(node.host(), params))
 
 
+def migrate(node):
+    unmigrated = patch.object(migrate_cib, "is_outdated", return_value=True)
+    params = verbs.ConfigureParams(IDENTITY, TAGS, digest(node))
+    with unmigrated:
+        return reaches(
+            migrate_cib.cpgtool, "members", lambda: migrate_cib.migrate(node.host(), params)
+        )
+
+
 ROOT = {
     Action.DRAIN_FOR_EVENT: partial(drain, EVENT),
     Action.DRAIN: partial(drain, ASKED),
@@ -308,6 +331,7 @@ ROOT = {
     Action.FENCE_TEST: fence,
     Action.ADOPT: adopt,
     Action.APPLY: apply,
+    Action.MIGRATE: migrate,
 }
 
 
@@ -424,6 +448,11 @@ for _kind in (  # a restart of the database needs a complete cluster that nobody
     *(Kind.MAINTENANCE, Kind.REBOOT, Kind.LEAVE, *MARKED),
 ):
     FORBIDDEN[_kind] = {*FORBIDDEN[_kind], Action.RESTART_DATABASE}
+for _kind in (  # every member must be seen to be upgraded, and nobody else may change the CIB
+    *(Kind.NO_QUORUM, Kind.OFFLINE, Kind.START_OR_STOP, Kind.FENCE, Kind.HANG),
+    *(Kind.MAINTENANCE, Kind.REBOOT, Kind.LEAVE, *MARKED),
+):
+    FORBIDDEN[_kind] = {*FORBIDDEN[_kind], Action.MIGRATE}
 for _kind in (Kind.NO_QUORUM, Kind.FENCE, Kind.START_OR_STOP, Kind.HANG, Kind.TRANSITION):
     FORBIDDEN[_kind] = {*FORBIDDEN[_kind], Action.SAVE_CIB}
 for _kind in (Kind.NO_QUORUM, Kind.FENCE, Kind.HANG):
@@ -442,7 +471,7 @@ def attempts(tmp_path_factory):
     hosts = ";".join(f"{one.name}:{one.instance_id}" for one in IDENTITY.members)
     node._update_device({"pcmk_host_map": hosts})
     node.announcements, calm = {"group": "Terminated"}, node.live
-    node.answers["attrd_updater"] = RunResult(0, "", "")
+    node.answers["attrd_updater"] = node.answers["corosync-cpgtool"] = RunResult(0, "", "")
 
     def as_root(attempt, kind):
         shown = tostring(disturbed.status(kind), encoding="unicode")

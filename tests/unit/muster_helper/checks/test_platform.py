@@ -9,23 +9,24 @@ from muster_common.host import systemd
 from muster_common.host.runner import RunResult
 from muster_common.messages import platforms
 from muster_helper.checks import imds_guard, requirements
+from muster_spec.spec.agent_sets import DISTRIBUTION, MUSTER
 from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Tags
 
 
-def missing(node, release, machine, edition, *resources):
+def missing(node, release, machine, agent_set, *resources):
     (node.root / "etc/os-release").write_text(f'ID="rhel"\nPLATFORM_ID="platform:{release}"\n')
     kernel = node.root / "proc/sys/kernel/osrelease"
     kernel.parent.mkdir(parents=True, exist_ok=True)
     kernel.write_text(f"5.14.0-427.{release}.{machine}\n")
     for gone in ("usr/sbin/fence_aws", "usr/sbin/aws", "usr/lib/ocf/resource.d/heartbeat/awsvip"):
         (node.root / gone).unlink()
-    spec = node.host().settings(Tags()).in_edition(edition).spec
+    spec = node.host().settings(Tags()).for_cluster(agent_set).spec
     return list(requirements.missing(node.host(), replace(spec, resource=resources)))
 
 
 def test_graviton_needs_nothing_for_musters_own_agents(node):
-    assert missing(node, "el9", "aarch64", 2) == []
+    assert missing(node, "el9", "aarch64", MUSTER) == []
 
 
 @pytest.mark.parametrize(
@@ -40,14 +41,14 @@ def test_graviton_needs_nothing_for_musters_own_agents(node):
 def test_an_agent_that_is_not_built_for_arm_names_the_alternative(
     node, release, machine, not_built
 ):
-    found = missing(node, release, machine, 1)
+    found = missing(node, release, machine, DISTRIBUTION)
     refused = [each for each in found if each.code == platforms.AGENT_NOT_BUILT.code]
     assert [each.params["package"] for each in refused] == not_built
     assert all("muster" in each.fix and "dnf" not in each.fix for each in refused)
 
 
 def test_resource_whose_agent_is_not_built_for_arm_is_reported(node):
-    [problem] = missing(node, "el9", "aarch64", 2, Resource("ip", "ocf:heartbeat:awsvip"))
+    [problem] = missing(node, "el9", "aarch64", MUSTER, Resource("ip", "ocf:heartbeat:awsvip"))
     assert problem.code == platforms.AGENT_NOT_BUILT.code
 
 

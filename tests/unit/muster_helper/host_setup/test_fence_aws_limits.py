@@ -1,4 +1,4 @@
-"""fence_aws has no deadline of its own: root's AWS profile limits its calls from edition 2 on."""
+"""fence_aws has no deadline of its own: root's AWS profile limits its calls."""
 
 from dataclasses import replace
 
@@ -12,6 +12,7 @@ from muster_helper.host_setup.prepare_node import prepare
 from muster_helper.survey import survey
 from muster_spec.protocol.helper_protocol import PrepareParams, SurveyParams
 from muster_spec.protocol.node_facts import CorosyncConfig
+from muster_spec.spec.agent_sets import DISTRIBUTION
 from musterd.lifecycle import bootstrap, membership
 
 
@@ -34,12 +35,18 @@ def test_botocore_gives_up_before_pacemaker_does(stock, monkeypatch):
     assert config.retries["total_max_attempts"] * each < 150
 
 
-@pytest.mark.parametrize(("agent", "edition"), [("fence_aws", 1), ("fence_muster", 2)])
-def test_other_clusters_get_no_limits(stock, agent, edition):
-    host = host_with(stock, agent)
-    prepare(host, PrepareParams(edition=edition))
+def test_other_clusters_get_no_limits(stock):
+    host = host_with(stock, "fence_muster")
+    prepare(host, PrepareParams())
     assert "max_attempts" not in host.paths.aws_config.read_text()
-    assert survey(host, SurveyParams(edition=edition)).prepared
+    assert survey(host, SurveyParams()).prepared
+
+
+def test_cluster_that_keeps_fence_aws_without_naming_it_gets_them(stock):
+    host = host_with(stock, "fence_aws")
+    host.paths.spec.write_text(host.paths.spec.read_text().partition("[fencing]")[0])
+    prepare(host, PrepareParams(agent_set=DISTRIBUTION))
+    assert "max_attempts" in host.paths.aws_config.read_text()
 
 
 def test_an_administrators_own_limit_stays(stock):
@@ -52,9 +59,9 @@ def test_an_administrators_own_limit_stays(stock):
     assert "retry_mode = standard" in lines
 
 
-def test_a_formed_member_adds_them_after_a_move_to_edition_2(stock):
+def test_a_formed_member_adds_them_after_a_change_to_fence_aws(stock):
+    prepare(host_with(stock, "fence_muster"), PrepareParams())
     host = host_with(stock, "fence_aws")
-    prepare(host, PrepareParams(edition=1))
     found = survey(host, SurveyParams())
     facts = replace(found, corosync=CorosyncConfig.OURS, running=True, trusted=True)
     assert membership.member_step(facts, need_proof=False).step.verb is Verb.PREPARE

@@ -41,7 +41,7 @@ def test_the_guides_cluster_is_a_spec_without_its_keys() -> None:
     spec, unsaid = exported(live(GUIDE))
     assert unsaid == ()
     told = tables_of(spec)
-    assert told.pop("cluster") == {"name": "new_cluster", "size": 3, "edition": 1}
+    assert told.pop("cluster") == {"name": "new_cluster", "size": 3}
     assert [(one["id"], one["agent"], one["group"]) for one in told.pop("resource")] == [
         ("privip", "ocf:heartbeat:awsvip", "networking-group"),
         ("vip", "ocf:heartbeat:IPaddr2", "networking-group"),
@@ -50,13 +50,14 @@ def test_the_guides_cluster_is_a_spec_without_its_keys() -> None:
     assert told == {
         "corosync": {"totem": {"token_coefficient": 650}},
         "fencing": {
+            "agent": "fence_aws",
             "options": {
                 "power_timeout": 240,
                 "pcmk_reboot_timeout": 480,
                 "pcmk_reboot_retries": 4,
                 "stonith-max-attempts": "",
                 "stonith-timeout": "",
-            }
+            },
         },
         "resource-defaults": {"resource-stickiness": "", "migration-threshold": ""},
     }

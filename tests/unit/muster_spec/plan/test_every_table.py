@@ -14,7 +14,7 @@ from muster_spec.spec.loader import of_tables, tables_of
 from muster_spec.tables.registry import TABLES
 from recordings import EVERY_TABLE, settings
 
-SPEC = settings(EVERY_TABLE, 2).spec
+SPEC = settings(EVERY_TABLE).spec
 NOT_STORED = {"auto-scaling", "founding", "remote"}  # a running cluster has no trace of these
 
 
@@ -25,7 +25,7 @@ def section(tables, key):
 
 
 # The fallback excludes other tables of that spec; tables/test_fallback.py covers it.
-# [[efs]] needs a later edition; tables/test_data_table.py covers it.
+# That spec has no [[efs]]; tables/test_data_table.py covers it.
 @pytest.mark.parametrize(
     "table",
     [each for each in TABLES if {FALLBACK_KEY, "efs"}.isdisjoint(each.keys)],

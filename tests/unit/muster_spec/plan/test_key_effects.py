@@ -14,6 +14,7 @@ from muster_common.errors import SettingsError
 from muster_common.model.config_diff import Scope
 from muster_helper.maintenance import preview
 from muster_spec.plan import build
+from muster_spec.spec.agent_sets import NATIVE_UNITS
 from muster_spec.spec.loader import of_tables, tables_of
 from muster_spec.tables import corosync, nodes
 from recordings import EVERY_TABLE, settings
@@ -106,7 +107,7 @@ def remove_key(table, path):
 
 def test_keys_that_are_listed_as_commands_change_the_commands():
     """For the optional keys that the recorded spec sets."""
-    tables = tables_of(settings(EVERY_TABLE, 2).spec)
+    tables = tables_of(settings(EVERY_TABLE).for_cluster(NATIVE_UNITS).spec)
     before, changing, idle = describe_cluster(tables), set(), set()
     for key in list_keys(SCHEMA):
         remove_key(without := deepcopy(tables), key.split("."))

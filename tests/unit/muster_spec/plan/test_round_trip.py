@@ -17,10 +17,16 @@ from generated_specs import (
 )
 from muster_common.model.config_diff import Place
 from muster_spec.plan import read
+from muster_spec.spec import agent_sets
 from muster_spec.spec.loader import of_tables
 from muster_spec.spec.schema import Spec
 from muster_spec.tables.constraints import relations
 from played_pcs import configure
+
+
+def with_own_agents(spec: Spec) -> Spec:
+    """Return a spec with the agents that the loader gives it, and without their number."""
+    return replace(agent_sets.resolved(spec, set(), agent_sets.MUSTER), cluster=spec.cluster)
 
 
 def with_fence_aws(**options):
@@ -40,16 +46,17 @@ def without_default_options(spec):
 
 
 @settings(max_examples=150, deadline=None)
-@given(specs(), st.sampled_from((1, 2, 3, 4)))
-@example(with_fence_aws(power_timeout=80), 2)
-@example(with_fence_aws(power_timeout=80), 1)
-@example(with_fence_aws(power_timeout=120), 1)
-def test_export_returns_the_spec_that_built_the_cluster(spec: Spec, edition: int) -> None:
-    spec = replace(spec, cluster=replace(spec.cluster, edition=edition))
+@given(specs() | specs().map(with_own_agents))
+@example(with_fence_aws(power_timeout=80))
+@example(with_fence_aws(power_timeout=120))
+def test_export_returns_the_spec_that_built_the_cluster(spec: Spec) -> None:
     assume(not problems(spec, SUBNET))
     root = made(spec)
     found = exported_from(root, spec)
-    assert canonical(found) == canonical(relations.shortened(without_default_options(spec)))
+    # An export spells out the timeouts that follow from the `power_timeout` of fence_muster.
+    is_own = spec.fencing.agent == agent_sets.FENCE_AGENT
+    short = without_default_options(found) if is_own else found
+    assert canonical(short) == canonical(relations.shortened(without_default_options(spec)))
     assert compared(found, root, made(found)).differences == ()
 
 

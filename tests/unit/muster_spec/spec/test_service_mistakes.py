@@ -119,7 +119,7 @@ def test_file_name_in_place_of_a_unit_gets_a_warning(file, meant):
 
 
 def test_data_counts_towards_the_limit_of_resources():
-    def spec(count, edition=5):
+    def spec(count, edition=None):
         entries = ", ".join(f'{{ directory = "/srv/{n}", on = "d" }}' for n in range(count))
         disk = '[[shared_disk]]\nname = "d"\nvolume = "vol-0123456789abcdef0"'
         return service(f"data = [{entries}]\n{disk}", edition=edition)
@@ -127,10 +127,7 @@ def test_data_counts_towards_the_limit_of_resources():
     largest = loaded(spec(248))
     assert (largest.mistakes, len(stores.primitives(largest.spec))) == ((), 498)
     assert_refused_only_when_new(spec(249), messages.TOO_MANY_DIRECTORIES)
-    for older in (spec(249, 4), spec(249, None)):
-        found = {each.code: each.severity for each in report(older).strict().problems}
-        assert found[messages.TOO_MANY_DIRECTORIES.code] == "warning"
-        assert "error" not in [each.severity for each in loaded(older).mistakes]
+    assert_refused_only_when_new(spec(249, 4), messages.TOO_MANY_DIRECTORIES)
 
 
 @pytest.mark.parametrize("unit", ["shop.target", "shop.slice", "srv.automount"])

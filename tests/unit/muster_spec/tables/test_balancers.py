@@ -17,7 +17,7 @@ ARN = "arn:aws:elasticloadbalancing:eu-west-1:123456789012:targetgroup/front/012
 def spec(*balancers, others=()):
     address = [*({"kind": "balancer", "group": "web", **each} for each in balancers), *others]
     resource = [{"id": "nginx", "agent": "ocf:heartbeat:nginx", "group": "web"}]
-    cluster = {"name": "web", "size": 3, "edition": 3}
+    cluster = {"name": "web", "size": 3}
     return of_tables({"cluster": cluster, "address": address, "resource": resource})
 
 

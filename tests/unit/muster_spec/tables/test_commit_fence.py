@@ -6,7 +6,7 @@ import pytest
 
 from generated_specs import compared, made
 from muster_common.pacemaker import cib_reader, commit_fence
-from muster_spec.spec import editions
+from muster_spec.spec import agent_sets
 from muster_spec.spec.loader import of_tables
 from muster_spec.tables.fencing import commits
 
@@ -16,9 +16,9 @@ IP = {"private_ip": "10.0.0.100"}
 DNS = {"kind": "dns", "name": "db.example.com", "hosted_zone": "Z1"}
 
 
-def spec(edition=6, size=3, **tables):
+def spec(agent_set=6, size=3, **tables):
     usual = {"cluster": {"name": "pg", "size": size}, "resource": [DB], "address": [IP | WITH]}
-    return editions.resolved(of_tables(usual | tables), set(), edition)
+    return agent_sets.resolved(of_tables(usual | tables), set(), agent_set)
 
 
 def build(wanted):
@@ -83,11 +83,11 @@ def test_fence_waits_for_ec2_while_the_mark_is_low():
         ({}, "50ms"),
         ({"property": {"transition-delay": "200ms"}}, "200ms"),
         ({"property": {"transition-delay": ""}}, None),
-        ({"edition": 5}, None),
+        ({"agent_set": 1}, "50ms"),
         ({"resource": [], "address": [IP]}, None),
     ],
 )
-def test_only_new_databases_get_a_transition_delay(tables, delay):
+def test_only_databases_get_a_transition_delay(tables, delay):
     assert cib_reader.properties(build(spec(**tables))).get("transition-delay") == delay
 
 

@@ -100,6 +100,7 @@ def test_a_constraint_becomes_one_command(keys: str, command: str) -> None:
 
 def test_an_address_can_follow_the_promoted_instance() -> None:
     address = '[[address]]\nprivate_ip = "10.0.0.{}"\nwith = "db"\nwith-role = "Promoted"\n'
+    address += 'agent = "muster"\n'
     wanted = spec(address.format(68) + address.format(69))
     assert problems(wanted) == ()
     assert [command_line(command.argv[1:6]) for command in commands(wanted, "constraint")] == [
@@ -109,19 +110,17 @@ def test_an_address_can_follow_the_promoted_instance() -> None:
 
 
 @pytest.mark.parametrize(
-    ("edition", "more", "kind"),
+    ("more", "kind"),
     [
-        (4, "", "Optional"),
-        (3, "", "Mandatory"),
-        (4, '[[resource]]\nid = "c"\nagent = "systemd:c"\ngroup = "networking-group"', "Mandatory"),
+        ("", "Optional"),
+        ('[[resource]]\nid = "c"\nagent = "systemd:c"\ngroup = "networking-group"', "Mandatory"),
     ],
 )
-def test_address_of_postgresql_outlasts_a_repeated_promotion(edition, more, kind) -> None:
+def test_address_of_postgresql_outlasts_a_repeated_promotion(more, kind) -> None:
     address = '[[address]]\nprivate_ip = "10.0.0.68"\nwith = "db"\nwith-role = "Promoted"\n'
     wanted = spec(address + more)
     database = replace(wanted.resource[0], agent="ocf:muster:postgresql")
-    cluster = replace(wanted.cluster, edition=edition)
-    wanted = replace(wanted, cluster=cluster, resource=(database, *wanted.resource[1:]))
+    wanted = replace(wanted, resource=(database, *wanted.resource[1:]))
     _, order = relations.of_addresses(wanted)
     assert order.kind == kind
 

@@ -2,6 +2,7 @@
 
 import tomllib
 from dataclasses import replace
+from xml.etree.ElementTree import tostring
 
 import pytest
 
@@ -16,7 +17,7 @@ from muster_spec.spec.shared_disks import NewVolume
 from muster_spec.tables import resource_ids, shared_disks
 from muster_spec.tables.constraints import relations
 
-HEAD = '[cluster]\nname = "shop"\nsize = 3\nedition = 4\n'
+HEAD = '[cluster]\nname = "shop"\nsize = 3\n'
 DISK = '[[shared_disk]]\nname = "data"\ncreate = { size = 10, iops = 100 }\n'
 EFS = '[[efs]]\nname = "files"\nfile_system = "fs-01234567"\n'
 ADDRESS = '[[address]]\nprivate_ip = "10.0.0.100"\ngroup = "front"\n'
@@ -197,10 +198,18 @@ def test_a_directory_of_the_system_or_the_cluster_is_refused(directory):
     assert problem.code == messages.DIRECTORY_OF_NODE.code
 
 
-def test_data_needs_the_edition_of_the_service_agent():
-    wanted = spec(DISK, DB)
-    [problem] = problems(replace(wanted, cluster=replace(wanted.cluster, edition=2)))
-    assert problem.code == messages.DATA_NEEDS_EDITION.code
+@pytest.mark.parametrize("edition", [1, 2])
+def test_data_works_where_pacemaker_runs_the_unit(edition):
+    usual = spec(DISK, DB)
+    kept = replace(usual, cluster=replace(usual.cluster, edition=edition))
+    assert problems(kept) == ()
+    new, old = (
+        [(e.get("id"), e.get("class")) for e in made(s).iter("primitive")] for s in (usual, kept)
+    )
+    assert old == [*new[:-1], (new[-1][0], "systemd")]
+    assert tostring(made(kept).find(".//constraints")) == tostring(
+        made(usual).find(".//constraints")
+    )
 
 
 def test_a_slash_at_the_end_changes_nothing():

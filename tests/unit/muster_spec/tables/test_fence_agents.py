@@ -1,4 +1,4 @@
-"""The fence device's settings for each EC2 fence agent, in each edition."""
+"""The fence device's settings for each EC2 fence agent."""
 
 import pytest
 
@@ -16,8 +16,8 @@ AWS = {"region", "filter", "power_timeout", "disable_timeout", "skip_os_shutdown
 MEMBERS = tuple(Member(f"i-{n}", f"node{n}", f"10.0.0.{n}") for n in (1, 2, 3))
 
 
-def spec(agent, edition=2, **options):
-    return Spec(Cluster("web", 3, edition=edition), fencing=Fencing(agent, options=options))
+def spec(agent, **options):
+    return Spec(Cluster("web", 3), fencing=Fencing(agent, options=options))
 
 
 def commands(wanted):
@@ -31,17 +31,6 @@ def commands(wanted):
         agents=agents({wanted.fencing.agent: known}),
     )
     return " ".join(made[0].argv), " ".join(made[-1].argv)
-
-
-def test_the_first_edition_configures_fence_aws_as_released():
-    assert commands(spec("fence_aws", edition=1)) == (
-        "property set dc-deadtime= stonith-timeout=600s stonith-max-attempts=400",
-        "stonith create fence-web fence_aws pcmk_host_map=node1:i-1;node2:i-2;node3:i-3"
-        " pcmk_reboot_timeout=150 pcmk_reboot_retries=1 pcmk_reboot_action=off"
-        " pcmk_off_timeout=150 pcmk_off_retries=1 power_timeout=120 disable_timeout=false"
-        " region=eu-west-1 filter=tag:muster:cluster=web skip_os_shutdown=true"
-        " op start timeout=60s monitor interval=300s timeout=60s",
-    )
 
 
 @pytest.mark.parametrize("agent", sorted(fence_agents.EC2_AGENTS))
@@ -74,7 +63,6 @@ def test_on_xen_fence_aws_does_not_skip_the_shutdown():
     assert "skip_os_shutdown=false" in commands(fence_agents.on_xen(spec("fence_aws"), AWS))[1]
     for kept, known in (
         (spec("fence_aws"), {"region"}),
-        (spec("fence_aws", edition=1), AWS),
         (spec("fence_aws", skip_os_shutdown=True), AWS),
         (spec("fence_muster"), OWN),
     ):

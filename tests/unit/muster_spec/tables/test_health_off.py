@@ -5,14 +5,14 @@ import pytest
 from generated_specs import compared, exported_from, made, problems
 from muster_common.messages.values import BOOLEAN_AS_TEXT
 from muster_helper.cluster import health_checks
-from muster_spec.spec import editions, loader
+from muster_spec.spec import loader
 from typed_specs import loaded, pcs_lines, service
 
 AGENTS = ["systemd:nginx", "ocf:heartbeat:nginx"]
 IN_GROUP = 'group = "g"\n[[resource]]\nid = "last"\nagent = "ocf:pacemaker:Dummy"\ngroup = "g"'
 
 
-@pytest.mark.parametrize("edition", range(editions.FIRST, editions.NEWEST + 1))
+@pytest.mark.parametrize("edition", [None, 1])
 @pytest.mark.parametrize("agent", AGENTS)
 @pytest.mark.parametrize("value", ["false", '"None"', '" off"', '"NO"', "{ check = false }"])
 def test_false_builds_no_check(value, agent, edition):

@@ -36,9 +36,9 @@ def test_the_tables_add_to_the_values_of_muster_or_replace_them() -> None:
     assert problems(wanted) == ()
     lines = [command_line(each.argv) for each in commands(wanted, members=())]
     assert lines[:3] == [
-        "property set dc-deadtime= stonith-timeout=600s stonith-max-attempts=400"
+        "property set dc-deadtime= stonith-timeout=600s stonith-max-attempts=1000000"
         " cluster-recheck-interval=5min",
-        "resource defaults update resource-stickiness=1000",
+        "resource defaults update muster-edition=6 resource-stickiness=1000",
         "resource op defaults update timeout=120s",
     ]
 

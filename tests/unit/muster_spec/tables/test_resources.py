@@ -90,11 +90,10 @@ def test_the_addresses_and_ids_go_where_the_agents_want_them() -> None:
 def test_aws_agents_get_long_timeouts_and_intervals() -> None:
     vip, *_ = plan(spec(Address(PRIVATE)))
     operations = vip.argv[vip.argv.index("op") :]
-    assert operations[:6] == (
-        *("op", "start", "timeout=180s", "stop", "timeout=180s"),
-        "monitor",
+    assert operations[:8] == (
+        *("op", "start", "timeout=90s", "stop", "timeout=60s", "on-fail=ignore"),
+        *("monitor", "interval=60s"),
     )
-    assert operations[6] == "interval=60s"
 
 
 def test_pauses_are_short_but_imds_gets_its_time() -> None:
@@ -124,8 +123,9 @@ def test_resource_with_every_key() -> None:
     )
     [command] = plan(spec(resource=(web,)))
     assert command.argv == (
-        *("resource", "create", "web", "systemd:nginx", "flag=true"),
+        *("resource", "create", "web", "ocf:muster:service", "unit=nginx", "flag=true"),
         *("op", "monitor", "interval=10s", "timeout=20s", "stop", "timeout=9s"),
+        *("start", "timeout=990s"),
         *("meta", "priority=5", "--group", "networking-group"),
     )
 
@@ -375,8 +375,10 @@ def test_a_dns_name_comes_last_in_its_group_and_leads_to_the_nodes_own_address()
         "awscli=/usr/libexec/muster/muster-aws-text",
         *("hostedzoneid=Z123", "fullname=db.example.com.", "ttl=5"),
         *("auth_type=role", "region=eu-west-1"),
-        *("op", "start", "timeout=180s", "stop", "timeout=60s"),
-        *("monitor", "interval=60s", "timeout=180s", "--group", "db"),
+        *("op", "start", "timeout=120s", "stop", "timeout=60s"),
+        *("monitor", "interval=60s", "timeout=120s", "on-fail=ignore"),
+        *("monitor", "interval=0s", "timeout=30s", "on-fail=ignore"),
+        *("meta", "critical=false", "--group", "db"),
     )
     assert resource_ids.wanted_ids(wanted) == ("fence-web", "dns-db.example.com", "data")
 

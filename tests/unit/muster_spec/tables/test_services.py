@@ -17,7 +17,7 @@ LAST = {"id": "last", "agent": "ocf:pacemaker:Dummy", "group": "front"}
 TABLE = {"check": URL, "interval": "5s", "timeout": "4s", "failures": 2, "start_timeout": "300s"}
 
 
-def spec_of(*resources, edition=3, **tables):
+def spec_of(*resources, edition=None, **tables):
     cluster = {"name": "web", "size": 3, "edition": edition}
     return of_tables({"cluster": cluster, "resource": list(resources), **tables})
 
@@ -61,17 +61,16 @@ def test_invalid_check_is_refused_with_its_key(health):
 
 
 @pytest.mark.parametrize(
-    ("resource", "edition", "code"),
+    ("resource", "code"),
     [
-        (UNIT, 2, messages.HEALTH_NEEDS_EDITION.code),
-        ({"id": "web", "agent": OTHER["agent"], "clone": True}, 3, "health-unsupported"),
-        (UNIT | {"operations": {"monitor": {"interval": "9s"}}}, 3, "health-invalid"),
-        (UNIT | {"operations": {"monitor": {"timeout": "5s"}}}, 3, "health-invalid"),
-        (UNIT | {"operations": {"start": {"timeout": "50s"}}}, 3, "health-invalid"),
+        ({"id": "web", "agent": OTHER["agent"], "clone": True}, "health-unsupported"),
+        (UNIT | {"operations": {"monitor": {"interval": "9s"}}}, "health-invalid"),
+        (UNIT | {"operations": {"monitor": {"timeout": "5s"}}}, "health-invalid"),
+        (UNIT | {"operations": {"start": {"timeout": "50s"}}}, "health-invalid"),
     ],
 )
-def test_check_that_would_not_work_as_written_is_refused(resource, edition, code):
-    found = problems(spec_of(resource | {"health": TABLE}, edition=edition))
+def test_check_that_would_not_work_as_written_is_refused(resource, code):
+    found = problems(spec_of(resource | {"health": TABLE}))
     assert [each.code for each in found] == [code]
 
 
@@ -85,7 +84,7 @@ def test_unit_and_check_become_one_primitive():
     assert " ".join(words) == (
         f"web {SERVICE_AGENT} unit=nginx health={URL} health_timeout=4 health_failures=2"
         " start_timeout=300 kill_after=60 op monitor interval=5s timeout=100s start timeout=300s"
-        " --group front"
+        " stop timeout=990s --group front"
     )
 
 
@@ -133,9 +132,8 @@ def recommended(agent):
 @pytest.mark.parametrize(
     "resource", [UNIT, OTHER, UNIT | {"agent": "service:nginx"}, UNIT | {"native_agent": True}]
 )
-@pytest.mark.parametrize("edition", [3, 4])
-def test_export_returns_the_entry(resource, health, edition):
-    spec = spec_of(resource | {"health": health}, LAST, edition=edition)
+def test_export_returns_the_entry(resource, health):
+    spec = spec_of(resource | {"health": health}, LAST)
     assert exported_from(made(spec), spec, recommended).resource == spec.resource
 
 
@@ -189,19 +187,29 @@ OP_DEFAULTS = {"resource-op-defaults": {"timeout": "60s"}}
         ({"native_agent": True}, {}, None, None),
     ],
 )
-def test_edition_4_sets_the_timeouts_that_the_spec_omits(keys, tables, start, stop):
-    root = made(spec_of(UNIT | keys, edition=4, **tables))
+def test_unit_gets_the_timeouts_that_the_spec_omits(keys, tables, start, stop):
+    root = made(spec_of(UNIT | keys, **tables))
     found = {op.get("name"): op.get("timeout") for op in root.iterfind(".//*[@id='web']//op")}
     assert (found.get("start"), found.get("stop")) == (start, stop)
 
 
 def test_new_operation_default_replaces_the_long_timeout():
-    old, new = (spec_of(UNIT | BLOCKING, edition=4, **each) for each in ({}, OP_DEFAULTS))
+    old, new = (spec_of(UNIT | BLOCKING, **each) for each in ({}, OP_DEFAULTS))
     plan = compared(new, made(old), made(new), "resource-op-defaults.timeout")
     assert [each.drift for each in plan.differences] == [False, False]
 
 
-def test_export_of_edition_4_keeps_a_timeout_of_100_seconds():
-    spec = spec_of(UNIT | {"operations": {"stop": {"timeout": "100s"}}}, edition=4)
+def test_export_keeps_a_timeout_of_100_seconds():
+    spec = spec_of(UNIT | {"operations": {"stop": {"timeout": "100s"}}})
     usual = recommended(SERVICE_AGENT) | dict.fromkeys(("start", "stop"), ({"timeout": "100s"},))
     assert exported_from(made(spec), spec, lambda _: usual).resource == spec.resource
+
+
+@pytest.mark.parametrize("edition", [1, 2])
+def test_unit_that_pacemaker_keeps_running_gets_its_check_as_a_resource(edition):
+    kept = spec_of(UNIT | {"health": URL}, edition=edition)
+    assert problems(kept) == ()
+    assert [each[1] for each in created(kept)] == ["systemd:nginx", CHECK_AGENT]
+    native = spec_of(UNIT | {"health": URL, "native_agent": True})
+    assert created(kept) == created(native)
+    assert exported_from(made(kept), kept, recommended).resource == native.resource

@@ -15,6 +15,7 @@ from muster_common.messages.message import Problem, Problems
 from muster_common.model.steps import Verb
 from muster_spec.protocol.cluster_export import ClusterExport, Unsupported
 from muster_spec.protocol.helper_protocol import ConfigureParams, Done, Params
+from muster_spec.spec.agent_sets import DISTRIBUTION
 from muster_spec.spec.loader import Settings
 from musterd.actions.adopt_cluster import adopt, export
 from musterd.actions.tools import Tools
@@ -77,7 +78,8 @@ async def test_the_adopted_cluster_is_formed_and_remembered(
     assert (params.identity.uuid, params.spec_digest) == (UUID, settings.digest)
     assert set(node.asked) == {each.instance_id for each in node.members} - {blank.own_id}
     after = event.reduce(blank, 1.0)
-    assert (after.formed, after.joining, after.settings) == (True, False, settings)
+    unmarked = settings.for_cluster(DISTRIBUTION)  # a CIB that was built by hand has no mark
+    assert (after.formed, after.joining, after.settings) == (True, False, unmarked)
     assert after.membership is not None
     assert (after.membership.uuid, after.members) == (UUID, node.members)
     assert after.election.durable.decided is not None

@@ -86,6 +86,6 @@ async def test_plan_with_another_volume_runs_only_once_every_member_sees_it(blin
     state = waiting(blind)
     state = replace(state, applied={**state.settings.keys, "shared_disk": "former"})
     tools = Mock(ports=Mock(helper=AsyncMock(), clock=Mock(monotonic=lambda: 1.0)))
-    tools.ports.load.return_value.in_edition.return_value = state.settings
+    tools.ports.load.return_value.for_cluster.return_value = state.settings
     await plan_apply._apply(tools, state, "", print)
     assert tools.ports.helper.change.called == (not blind)

@@ -12,6 +12,8 @@ from tests.unit.musterd.lifecycle.registers import CLUSTER, A, B, C, D, cluster
 from muster_common.model.cluster import Phase
 from muster_fuzz.daemon import hello_of
 from muster_spec.protocol.members import Member
+from muster_spec.spec import agent_sets
+from muster_spec.spec.digest import differing
 from muster_spec.spec.loader import Settings
 from musterd.operations import applied_spec
 from musterd.state.node_state import (
@@ -20,6 +22,7 @@ from musterd.state.node_state import (
     NodeState,
     ReceivedHello,
 )
+from samples import facts
 
 SLOWER = "[corosync]\ntoken_ms = 20000"
 OTHER_DC = replace(cluster(A, B, C), dc=B.name)
@@ -46,6 +49,7 @@ def hears(
         "uuid": CLUSTER.uuid,
         "spec_digest": spec.digest,
         "spec_keys": dict(spec.keys),
+        "spec_sources": spec.sources,
         **said,
     }
     received = ReceivedHello(replace(hello_of("i-00000000000000001"), **known), at)
@@ -152,3 +156,69 @@ def test_applied_spec_survives_a_restart(before: Settings) -> None:
     disk = Disk()
     assert restarted(disk)[0].keep(replace(member(), applied=before.keys))
     assert restarted(disk)[1].applied == before.keys
+
+
+PROOFS = {B.instance_id: FencingProof(rehearsed_at=1.0)}
+OWN_FENCE = '[fencing]\nagent = "fence_muster"'
+OTHER_FENCE = '[fencing]\nagent = "fence_aws"'
+
+
+def with_mark(state: NodeState, mark: int) -> NodeState:
+    """Return the state after a survey has found this mark in the CIB."""
+    return applied_spec.follow(replace(state, facts=replace(facts(laid=True), agent_set=mark)))
+
+
+def proven(settings: Settings, mark: int) -> NodeState:
+    return with_mark(replace(formed(settings.for_cluster(mark)), proofs=PROOFS), mark)
+
+
+def unapplied(state: NodeState) -> tuple[str, ...]:
+    return differing(state.applied, state.settings.keys)
+
+
+@pytest.mark.parametrize(
+    ("text", "old", "new"),
+    [
+        *(("", old, new) for old, new in ((2, 6), (3, 6), (5, 6), (6, 4), (6, 2))),
+        *((OWN_FENCE, old, new) for old, new in ((1, 6), (6, 1))),
+        *((OTHER_FENCE, old, new) for old, new in ((3, 6), (6, 3), (6, 1))),
+    ],
+)
+def test_mark_of_a_migration_or_a_backup_leaves_nothing_to_apply_or_prove(
+    tmp_path: Path, text: str, old: int, new: int
+) -> None:
+    state = with_mark(proven(written(tmp_path, text), old), new)
+    assert state.settings.spec.agent_set == new
+    assert (unapplied(state), state.proofs) == ((), PROOFS)
+
+
+def test_new_mark_does_not_count_another_edit_as_applied(before: Settings, after: Settings) -> None:
+    state = replace(proven(before, 4), settings=after.for_cluster(4))
+    assert unapplied(with_mark(state, 6)) == ("corosync.token_ms",)
+
+
+def test_member_keeps_its_proofs_when_the_conductor_announces_a_new_mark(before: Settings) -> None:
+    state = replace(follower(before.for_cluster(4)), proofs=PROOFS)
+    state = applied_spec.follow(hears(state, B, before, conductor=True))
+    assert (state.applied, state.proofs) == (before.keys, PROOFS)
+
+
+@pytest.mark.parametrize(("old", "new"), [(1, 6), (6, 1)])
+def test_mark_with_another_fence_agent_drops_the_proofs(
+    before: Settings, old: int, new: int
+) -> None:
+    state = with_mark(proven(before, old), new)
+    assert (unapplied(state), state.proofs) == ((), {})
+
+
+@pytest.mark.parametrize(
+    ("mark", "left"), [(1, (agent_sets.KEY,)), (2, (agent_sets.KEY,)), (4, ())]
+)
+def test_named_number_stays_unapplied_if_it_changes_agents(
+    tmp_path: Path, before: Settings, mark: int, left: tuple[str, ...]
+) -> None:
+    named = written(tmp_path, "edition = 6")
+    state = applied_spec.follow(replace(proven(before, mark), settings=named))
+    assert (unapplied(state), state.proofs) == (left, PROOFS)
+    state = applied_spec.compared(state, named, unfollowed=())
+    assert (unapplied(state), state.proofs) == ((), {} if mark == 1 else PROOFS)

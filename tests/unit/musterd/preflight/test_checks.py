@@ -6,8 +6,7 @@ from ipaddress import IPv4Address
 
 import pytest
 
-from muster_common.messages import aws, peers, phases
-from muster_common.messages.editions import EDITION_RISKS
+from muster_common.messages import aws, migration, peers, phases
 from muster_common.messages.host import CLOUD_SETUP_ON, PROGRAM_NOT_INSTALLED
 from muster_common.messages.message import Problem, Severity
 from muster_common.messages.spec import NO_CLUSTER_NAME
@@ -16,8 +15,8 @@ from muster_common.model.cloud import Contact, GroupRule
 from muster_spec.protocol.node_facts import CorosyncConfig
 from muster_spec.spec.addresses import Address, AddressKind
 from muster_spec.spec.cluster_tables import Corosync, Quorum, QuorumDevice
-from muster_spec.spec.editions import FIRST, NEWEST
 from muster_spec.spec.fencing import Fencing
+from muster_spec.spec.resources import Resource
 from musterd.preflight.checks import checks
 from musterd.preflight.observations import Check, Connectivity, Observations
 from samples import IDS, NAMES, facts, instances, settings
@@ -38,7 +37,6 @@ def well() -> Observations:
     """A node of three where nothing is wrong, with an awsvip and an overlay address."""
     spec = replace(
         settings().spec,
-        cluster=replace(settings().spec.cluster, edition=NEWEST),
         address=(
             Address(IPv4Address("10.0.0.68")),
             Address(IPv4Address("192.168.1.1"), kind=AddressKind.OVERLAY, route_tables=("rtb-1",)),
@@ -101,12 +99,31 @@ def test_a_rule_for_a_prefix_list_leaves_the_port_unproven() -> None:
     assert problem.severity is Severity.UNPROVEN
 
 
-@pytest.mark.parametrize("edition", range(FIRST, NEWEST))
-def test_older_edition_reports_its_risks(edition):
-    spec = settings().resolved(edition).spec
-    [found] = named(checks(replace(well(), spec=spec)), "edition")
-    assert found.why == EDITION_RISKS[edition]
+def with_agents(number, *resources):
+    return replace(well(), spec=replace(settings().for_cluster(number).spec, resource=resources))
+
+
+@pytest.mark.parametrize("number", [1, 2])
+def test_cluster_that_keeps_other_agents_is_told_their_risks(number):
+    [found] = named(checks(with_agents(number, Resource("web", "systemd:web"))), "agents")
+    assert found.why == migration.AGENT_RISKS[number]
     assert (found.code, found.severity) == ("edition-outdated", Severity.WARNING)
+
+
+@pytest.mark.parametrize(
+    ("number", "agent"), [(2, "ocf:heartbeat:Dummy"), (3, "systemd:web"), (6, "systemd:web")]
+)
+def test_number_that_selects_musters_agents_is_not_reported(number, agent):
+    assert not named(checks(with_agents(number, Resource("web", agent))), "agents")
+
+
+def test_pending_migration_is_reported_once():
+    seen = replace(well(), facts=replace(well().facts, needs_migration=True))
+    [found] = named(checks(seen), "migration")
+    assert (found.code, found.severity) == (migration.MIGRATION_PENDING.code, Severity.WARNING)
+    reason = migration.MIGRATION_WOULD_DISTURB(actions="stop web")
+    explained = checks(replace(seen, troubles=(reason,)))
+    assert [x.problem for x in explained if x.problem.code.startswith("migration-")] == [reason]
 
 
 def test_every_group_of_checks_passes_on_a_healthy_node() -> None:
@@ -117,7 +134,7 @@ def test_every_group_of_checks_passes_on_a_healthy_node() -> None:
         *("other-controllers", "detection", "endpoints", "profile"),
         *("musterd", "software", "preparation", "corosync", "versions"),
         *("permissions", "metadata", "ports", "security-groups", "clock", "placement"),
-        *("source-dest-check", "limits", "edition", "auto-recovery"),
+        *("source-dest-check", "limits", "auto-recovery"),
     }
     ports = named(found, "ports")
     for source, target in ((NAMES[0], NAMES[1]), (NAMES[1], NAMES[0])):

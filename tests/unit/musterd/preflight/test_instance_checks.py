@@ -58,25 +58,21 @@ def test_one_interface_must_have_room_for_every_floating_address() -> None:
 
 
 @pytest.mark.parametrize(
-    ("agent_skips", "kinds", "edition", "options", "message"),
+    ("agent_skips", "kinds", "options", "message"),
     [
-        (None, "nitro", 2, {}, None),
-        (True, "nitro", 1, {}, None),
-        (False, "nitro", 1, {}, SHUTDOWN_NOT_SKIPPED),
-        (None, "nitro", 2, {"skip_os_shutdown": False}, SHUTDOWN_NOT_SKIPPED),
-        (None, "xen", 2, {}, SHUTDOWN_NOT_SKIPPED),
-        (True, "xen", 2, {}, SHUTDOWN_NOT_SKIPPED),
-        (True, "xen", 1, {"skip_os_shutdown": False}, SHUTDOWN_NOT_SKIPPED),
-        (True, "xen", 1, {}, SHUTDOWN_SKIP_REFUSED),
-        (True, "xen", 2, {"skip_os_shutdown": True}, SHUTDOWN_SKIP_REFUSED),
-        (True, "xen nitro", 2, {}, SHUTDOWN_SKIP_REFUSED),
+        (None, "nitro", {}, None),
+        (True, "nitro", {}, None),
+        (False, "nitro", {}, SHUTDOWN_NOT_SKIPPED),
+        (None, "nitro", {"skip_os_shutdown": False}, SHUTDOWN_NOT_SKIPPED),
+        (None, "xen", {}, SHUTDOWN_NOT_SKIPPED),
+        (True, "xen", {}, SHUTDOWN_NOT_SKIPPED),
+        (True, "xen", {"skip_os_shutdown": False}, SHUTDOWN_NOT_SKIPPED),
+        (True, "xen", {"skip_os_shutdown": True}, SHUTDOWN_SKIP_REFUSED),
+        (True, "xen nitro", {}, SHUTDOWN_SKIP_REFUSED),
     ],
 )
-def test_a_fence_that_cannot_skip_the_shutdown_is_a_warning(
-    agent_skips, kinds, edition, options, message
-):
-    cluster = replace(SPEC.cluster, edition=edition)
-    spec = replace(SPEC, cluster=cluster, fencing=Fencing(options=options))
+def test_a_fence_that_cannot_skip_the_shutdown_is_a_warning(agent_skips, kinds, options, message):
+    spec = replace(SPEC, fencing=Fencing(options=options))
     nodes = [replace(WELL, kind=kind) for kind in kinds.split()]
     found = shutdowns(spec, nodes, {"xen": InstanceType(nitro=False)}, agent_skips=agent_skips)
     assert [one.code for one in found] == ([message.code] if message else [])

@@ -27,7 +27,7 @@ from musterd.status import aws_faults, problems
     ],
 )
 def test_fault_that_may_fail_a_failover_is_an_error(need, cause, agent):
-    cluster = {"name": "web", "size": 3, "edition": 1}
+    cluster = {"name": "web", "size": 3}
     spec = of_tables({"cluster": cluster, "address": [{"private_ip": "10.0.0.90", "agent": agent}]})
     state, faults = formed(), {"instances": (AwsFault.of(need, cause),)}
     state = replace(state, settings=replace(state.settings, spec=spec), aws_faults=faults)

@@ -23,7 +23,6 @@ from musterd.status import local_data
 HEAD = """[cluster]
 name = "shop"
 size = 3
-edition = 6
 [[shared_disk]]
 name = "disk"
 create = { size = 10, iops = 100, format = "xfs" }

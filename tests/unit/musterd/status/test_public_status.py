@@ -21,7 +21,7 @@ from muster_common.model.cluster import ClusterState, Phase
 from muster_common.model.placement import ClusterNode, ClusterResource, NodeCondition, ResourceState
 from muster_spec.protocol.members import FoundingDecision, Member
 from muster_spec.protocol.node_facts import HeldState
-from muster_spec.spec.addresses import Address
+from muster_spec.spec.addresses import Address, AddressAgent
 from muster_spec.spec.loader import load
 from muster_spec.spec.schema import Tags
 from musterd.election import machine
@@ -49,7 +49,7 @@ OWN, PEER = "i-00000000000000001", "i-00000000000000002"
 NOW, WALL = 100.0, 1_767_225_600.0
 NODE = samples.node()
 VIP = "10.0.0.100"
-ADDRESS = Address(private_ip=IPv4Address(VIP))
+ADDRESS = Address(private_ip=IPv4Address(VIP), agent=AddressAgent.MUSTER)
 DECISION = FoundingDecision(
     uuid="ab" * 16,
     members=(Member(OWN, "ip-10-0-0-11", "10.0.0.11"), Member(PEER, "ip-10-0-0-12", "10.0.0.12")),

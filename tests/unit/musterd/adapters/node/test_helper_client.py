@@ -85,7 +85,7 @@ async def test_a_survey_becomes_facts(answering: Answering) -> None:
     facts = await helper.survey(SurveyParams(tags=Tags(cluster="web", size=3)))
     assert facts.corosync is CorosyncConfig.ABSENT
     assert facts.prepared
-    params = {"identity": None, "tags": {"cluster": "web", "size": 3}, "edition": 6}
+    params = {"identity": None, "tags": {"cluster": "web", "size": 3}, "agent_set": 6}
     assert asked == [{"verb": "survey", "params": params | {"terminated": []}}]
 
 
@@ -101,7 +101,7 @@ async def test_progress_arrives_before_the_result(answering: Answering) -> None:
     done = await helper.change(Verb.PREPARE, PrepareParams(), heard.append)
     assert done == Done(("pcsd runs",))
     assert heard == ["starting pcsd", "writing the AWS profile"]
-    params = {"tags": {"cluster": None, "size": None}, "edition": PrepareParams().edition}
+    params = {"tags": {"cluster": None, "size": None}, "agent_set": PrepareParams().agent_set}
     assert asked == [{"verb": "prepare", "params": params}]
 
 

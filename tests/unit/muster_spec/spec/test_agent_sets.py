@@ -1,9 +1,9 @@
-"""Editions: which defaults a spec gets, and that its digest does not depend on them."""
+"""Which agents a spec gets, and that its digest does not depend on them."""
 
 import pytest
 
 from muster_common.errors import SettingsError
-from muster_spec.spec import editions, loader
+from muster_spec.spec import agent_sets, loader
 from muster_spec.spec.schema import Tags
 
 ADDRESS = '[[address]]\nprivate_ip = "10.0.0.68"\n'
@@ -38,27 +38,27 @@ def location(resource):
     return f'[[constraint]]\ntype = "location"\nresource = "{resource}"\nnode = "a"\n'
 
 
-def test_each_edition_has_its_agents_and_the_digest_is_the_same(load):
-    old = load(ADDRESS).in_edition(1)
-    new = old.in_edition(2)
+def test_each_set_has_its_agents_and_the_digest_is_the_same(load):
+    old = load(ADDRESS).for_cluster(1)
+    new = old.for_cluster(6)
     assert agents(old) == ("fence_aws", "distribution")
     assert agents(new) == ("fence_muster", "muster")
     assert new.digest == old.digest
-    assert new.keys == {**old.keys, editions.KEY: "2"}
-    back = new.in_edition(1)
-    assert (agents(back), back.keys, back.spec.edition) == (agents(old), old.keys, 1)
+    assert new.keys == {**old.keys, agent_sets.KEY: "6"}
+    back = new.for_cluster(1)
+    assert (agents(back), back.keys, back.spec.agent_set) == (agents(old), old.keys, 1)
 
 
 @pytest.mark.parametrize(("named", "stored"), [(1, 2), (2, 1)])
-def test_the_spec_overrides_the_stored_edition(load, named, stored):
-    settings = load(ADDRESS, f"edition = {named}").in_edition(stored)
-    assert settings.spec.edition == editions.of_keys(settings.keys) == named
+def test_the_spec_overrides_the_stored_number(load, named, stored):
+    settings = load(ADDRESS, f"edition = {named}").for_cluster(stored)
+    assert settings.spec.agent_set == agent_sets.of_keys(settings.keys) == named
 
 
-def test_an_edition_of_a_later_release_is_refused(load):
+def test_a_number_of_a_later_release_is_refused(load):
     with pytest.raises(SettingsError) as refused:
-        load("", f"edition = {editions.NEWEST + 1}")
-    assert refused.value.problem.params["key"] == editions.KEY
+        load("", f"edition = {agent_sets.MUSTER + 1}")
+    assert refused.value.problem.params["key"] == agent_sets.KEY
 
 
 @pytest.mark.parametrize(
@@ -74,14 +74,14 @@ def test_an_edition_of_a_later_release_is_refused(load):
     ],
 )
 def test_a_spec_that_depends_on_the_distributions_address_agents_keeps_them(load, text):
-    assert agents(load(ADDRESS + text).in_edition(2)) == ("fence_muster", "distribution")
+    assert agents(load(ADDRESS + text)) == ("fence_muster", "distribution")
 
 
 @pytest.mark.parametrize(
     "resource", ["vip-10-0-0-68", "privip-10-0-0-6", "elastic-search", "regexp%.*"]
 )
 def test_other_names_do_not_keep_them(load, resource):
-    assert agents(load(ADDRESS + location(resource)).in_edition(2))[1] == "muster"
+    assert agents(load(ADDRESS + location(resource)))[1] == "muster"
 
 
 @pytest.mark.parametrize(
@@ -95,25 +95,24 @@ def test_other_names_do_not_keep_them(load, resource):
     ],
 )
 def test_the_fence_agent_is_one_that_accepts_the_options(load, text, agent):
-    assert agents(load(text).in_edition(2)) == (agent,)
+    assert agents(load(text)) == (agent,)
 
 
 def test_nodes_that_need_no_role_keep_the_agents_that_can_use_roots_keys(load):
-    assert agents(load(STATIC + ADDRESS).in_edition(2)) == ("fence_aws", "distribution")
+    assert agents(load(STATIC + ADDRESS)) == ("fence_aws", "distribution")
 
 
 def test_naming_a_default_agent_changes_the_keys_but_not_the_digest(load):
-    plain = load(ADDRESS).in_edition(2)
-    named = load(f'{ADDRESS}agent = "distribution"').in_edition(2)
+    plain = load(ADDRESS)
+    named = load(f'{ADDRESS}agent = "distribution"')
     assert named.digest == plain.digest
-    assert named.keys[editions.KEY] != plain.keys[editions.KEY]
-    assert editions.of_keys(named.keys) == 2
+    assert named.keys[agent_sets.KEY] != plain.keys[agent_sets.KEY]
+    assert agent_sets.of_keys(named.keys) == 6
 
 
 def test_exported_tables_name_the_distributions_agents(load):
-    named = load(f'{ADDRESS}agent = "distribution"\n[fencing]\nagent = "fence_aws"').in_edition(2)
+    named = load(f'{ADDRESS}agent = "distribution"\n[fencing]\nagent = "fence_aws"')
     tables = loader.tables_of(named.spec)
-    assert tables["cluster"]["edition"] == 2
     assert (tables["fencing"], tables["address"][0]["agent"]) == (
         {"agent": "fence_aws"},
         "distribution",
@@ -124,3 +123,19 @@ def test_only_the_keys_that_an_entry_sets_have_its_source(load):
     origins = load(ADDRESS).origins
     assert origins["address.0.private_ip"] == origins["address"]
     assert "address.0.group" not in origins
+
+
+UNIT = '[[resource]]\nid = "web"\nagent = "systemd:web"\n'
+
+
+@pytest.mark.parametrize(
+    ("text", "marks"),
+    [
+        ("", [1, 6, 6]),
+        (UNIT, [1, 2, 6]),
+        ('[fencing]\nagent = "fence_muster"', [6, 6, 6]),
+        (f'{ADDRESS}[fencing]\nagent = "fence_muster"', [1, 6, 6]),
+    ],
+)
+def test_mark_is_the_highest_number_that_selects_the_same_agents(load, text, marks):
+    assert [agent_sets.mark(load(text).for_cluster(each).spec) for each in (1, 2, 3)] == marks
