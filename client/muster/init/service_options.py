@@ -13,8 +13,10 @@ from muster.init import base_system, contents, ports, services
 from muster.init.install_script import Script
 from muster.init.package import Package
 from muster.init.services import NGINX, NO_DATA, POSTGRESQL, Service
-from muster_common.messages.check import SERVING_LOCAL_DATA
+from muster_common import health_commands
+from muster_common.messages import check, storage
 from muster_common.messages.fallback import FALLBACK_UNSAFE
+from muster_common.messages.services import HEALTH_UNRELIABLE, UNIT_NAMES_FILE
 from muster_common.messages.zone_loss import FALLBACK_DEFEATED
 
 if TYPE_CHECKING:
@@ -32,6 +34,22 @@ _NODE_UNITS = re.compile(
 )
 _HTTP = ports.Ports(80, 80, ports.TCP)
 _DIRECTORY_KEY = r"(key )?resource\.0\.data(\.[0-9]+)?\.directory"
+# Warnings that may be wrong for the service's own configuration, so they prevent no folder.
+_ADVICE = frozenset(
+    message.code
+    for message in (
+        check.SERVING_CHECK_THROUGH_BALANCER,
+        check.SERVING_CHECK_THROUGH_NAME,
+        check.SERVING_OTHER_PORT,
+        storage.NAMED_AFTER_HOST,
+        storage.ROOT_OF_NEW_STORE,
+        storage.SQLITE_ON_EFS,
+        storage.STATE_STAYS,
+        storage.TIMER_APART,
+        storage.USUAL_DIRECTORY_STAYS,
+        UNIT_NAMES_FILE,
+    )
+)
 
 
 def declare(parser: argparse.ArgumentParser) -> None:
@@ -140,11 +158,18 @@ def check_spec(project: contents.Project) -> "Report":
 def _check(project: contents.Project, *, is_advice: bool) -> "list[Located]":
     report = check_spec(project)
     found = (each for each in report.problems if each.code != FALLBACK_DEFEATED.code)  # repeats one
-    return [each for each in found if report.is_advice(each) == is_advice]
+    return [each for each in found if _is_advice(each, report) == is_advice]
+
+
+def _is_advice(found: "Located", report: "Report") -> bool:
+    if found.code == HEALTH_UNRELIABLE.code and report.spec is not None:  # an & may be meant
+        commands = (str(each.health) for each in report.spec.resource)
+        return found.why in map(health_commands.find_early_end, commands)
+    return found.code in _ADVICE and found.severity != "error"
 
 
 def advice(project: contents.Project) -> "list[Located]":
-    """Return the warnings with which the project's spec passes `muster check --strict`."""
+    """Return the warnings of `muster check` with which the project is written all the same."""
     return _check(project, is_advice=True)
 
 
@@ -155,13 +180,13 @@ def problem(project: contents.Project) -> "Located | None":
 
 
 def require_valid(project: contents.Project) -> None:
-    """Raise UsageError unless the spec passes `muster check --strict`."""
+    """Raise UsageError if `muster check` has more than `advice` for the spec."""
     if (found := problem(project)) is None:
         return
     what, fix = (re.sub(_DIRECTORY_KEY, "--data", each) for each in (found.what, found.fix))
     if found.code == FALLBACK_UNSAFE.code:
         fix = "leave out --survive-zone-loss, or use postgresql, which replicates"
-    if found.code == SERVING_LOCAL_DATA.code and not project.service.has_data:
+    if found.code == check.SERVING_LOCAL_DATA.code and not project.service.has_data:
         fix = "add --data with the directory in which it keeps its files, or --data none"
     raise UsageError(f"nothing was written: {what}", why=found.why, fix=fix)
 

@@ -243,7 +243,7 @@ def test_script_is_copied_unchanged_and_stays_private(content, mode):
 @pytest.mark.parametrize(
     "words", [("shop.container", "--port=80"), (*SHOP, "--health=curl -f localhost?a=1&b=2")]
 )
-def test_probable_mistake_that_a_release_accepted_is_only_a_warning(words):
+def test_probable_mistake_is_only_a_warning(words):
     context = Context(out=io.StringIO(), err=(err := io.StringIO()))
     assert cli.main(["init", words[0], "made", *words[1:]], context) == 0
     assert err.getvalue().startswith("warning: ")
