@@ -235,7 +235,7 @@ def compatible(cluster: str, newcomer: str) -> bool:
     Source: feature_set_compatible in daemons/controld/controld_utils.c, the same from 2.1.5 to
     3.0.2. The third number does not count.
     """
-    if not cluster or not newcomer:  # not surveyed yet, or by an older muster
+    if not cluster or not newcomer:  # not surveyed yet
         return True
     ours, theirs = ([int(part) for part in each.split(".")[:2]] for each in (cluster, newcomer))
     return ours[0] == theirs[0] and ours <= theirs

@@ -32,6 +32,7 @@ CONFIG = {
         "cluster.size": "default",
         "fencing.options.pcmk_delay_max": "/etc/muster/muster.toml",
         "address": "user data (/run/muster/user-data.toml)",
+        "address.0.private_ip": "user data (/run/muster/user-data.toml)",
     },
 }
 

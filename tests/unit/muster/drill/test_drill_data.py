@@ -169,6 +169,14 @@ def test_without_a_file_that_follows_only_the_token_is_proven(tmp_path, files, m
     assert note["detail"][1:] in page.draw(report)
 
 
+def test_holder_that_cannot_look_at_the_files_leaves_the_data_unproven():
+    cluster = Played(STORED)
+    cluster.answers[Verb.LOOK] = Reply(Answer.DENIED, "a remote node has no supervisor")
+    report = cluster.drill()
+    assert outcome(report) == ("passed", "unproven", messages.DRILL_FILES_UNSUPPORTED.code)
+    assert [step["data"] for step in report["steps"]] == ["kept"] * 4
+
+
 @pytest.mark.parametrize("reply", [FULL, None, Reply(Answer.DONE, "garbled")])
 def test_no_step_begins_if_the_files_cannot_be_seen(reply):
     cluster = Played(STORED)
