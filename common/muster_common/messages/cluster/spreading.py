@@ -64,7 +64,7 @@ SPEC_CONVERTED = Message(
     "spec-converted",
     "this node has the spec of {member} in a converted muster.toml, and joins with that",
     "the member's file is not valid TOML, for example because of curly quotes",
-    "upgrade all members before the next `muster apply`; that converts their files too",
+    "upgrade all members before the next `sudo muster apply`; that converts their files too",
 )
 SPEC_NOT_SHARED = Message(
     "spec-not-shared",
