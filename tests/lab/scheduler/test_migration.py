@@ -77,8 +77,8 @@ class Member:
 @pytest.mark.parametrize("name", released_clusters.NAMES)
 def test_migration_stops_nothing_keeps_a_manual_change_and_runs_once(tmp_path, name):
     member = Member(tmp_path, name)
-    stickiness = "--xpath=//nvpair[@name='resource-stickiness']"
-    member.change("cibadmin", "--modify", stickiness, '--xml-text=<nvpair value="7"/>')
+    pair = '<nvpair id="rsc_defaults-meta_attributes-resource-stickiness" value="7"/>'
+    member.change("cibadmin", "--modify", f"--xml-text={pair}")
     member.change("crm_attribute", "--name=stonith-timeout", "--update=700s")
     running, before = dict(member.cluster.roles), member.cib
     assert len(running) >= 4
