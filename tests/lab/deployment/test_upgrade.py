@@ -93,16 +93,18 @@ def test_later_release_joins_and_its_installation_restarts_only_musterd(cluster,
 
 
 def test_package_can_be_removed_and_installed_again_once_other_agents_do_its_work(cluster):
-    lab, dc = cluster.lab, cluster.dc().instance_id
+    lab, dc = cluster.lab, cluster.dc()
     unit = f'agent = "systemd:{SERVICE}"'
-    push(lab, dc, spec(size=2, distribution=True).replace(unit, f"{unit}\nnative_agent = true"))
+    text = spec(size=2, distribution=True).replace(unit, f"{unit}\nnative_agent = true")
+    push(lab, dc.instance_id, text)
     type_on(lab, dc, "sudo muster apply --prune")
     cluster.settle()
-    assert "upgrading.md" in refusal(cluster, cluster.dc(), "dpkg --remove muster")
+    assert "upgrading.md" in refusal(cluster, dc, "dpkg --remove muster")
     for command in WITHOUT_WRAPPER:
         type_on(lab, dc, command, ID=AWSVIP)
     cluster.settle()
-    monitors = XML(configuration(lab, dc)).iterfind(f".//*[@id='{AWSVIP}']//op[@name='monitor']")
+    cib = XML(configuration(lab, dc.instance_id))
+    monitors = cib.iterfind(f".//*[@id='{AWSVIP}']//op[@name='monitor']")
     assert [(each.get("interval"), each.get("on-fail")) for each in monitors] == [("60s", None)]
 
     holder = cluster.holder()
