@@ -141,18 +141,3 @@ exit 0
 %changelog
 * Sat Jan 02 2027 muster maintainers <muster@localhost> - 0.6.0-%{muster_release}
 - See CHANGELOG.md
-
-* Thu Dec 31 2026 muster maintainers <muster@localhost> - 0.5.0-1
-- See CHANGELOG.md
-
-* Tue Dec 29 2026 muster maintainers <muster@localhost> - 0.4.0-1
-- See CHANGELOG.md
-
-* Sun Dec 27 2026 muster maintainers <muster@localhost> - 0.3.0-1
-- See CHANGELOG.md
-
-* Sat Dec 26 2026 muster maintainers <muster@localhost> - 0.2.0-1
-- See CHANGELOG.md
-
-* Mon Nov 23 2026 muster maintainers <muster@localhost> - 0.1.0-1
-- First package: founding, the client with its image tools, bundled libraries

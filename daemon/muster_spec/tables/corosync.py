@@ -191,8 +191,8 @@ def wanted_of_formed(
 ) -> dict[Place, str]:
     """Return `wanted` for a running cluster, which keeps the token timeout it was founded with.
 
-    Clusters from before 0.1.0, and those built manually, have Corosync's `token_coefficient`; the
-    former also have a token of 10 s. Neither is drift, unless the spec sets it (`named`).
+    A stored corosync.conf may have Corosync's own `token_coefficient`, and with it a token of 10 s.
+    Neither is drift, unless the spec sets it (`named`).
     """
     found, growing = wanted(spec), Place("corosync", "", Part.TOTEM, "token_coefficient")
     usual = str(TOKEN_COEFFICIENT)
