@@ -6,7 +6,9 @@ from fake_host import FakeHost
 from fake_remotes import FakeRemotes
 from muster_common.errors import HelperError
 from muster_common.messages.message import Problem
+from muster_common.messages.migration import MIGRATION_PENDING
 from muster_common.model.cluster import ClusterState
+from muster_common.model.migration import LEVEL
 from muster_common.model.placement import ClusterNode, ClusterResource, NodeCondition, ResourceState
 from muster_spec.protocol.helper_protocol import AdmitParams, ExpelParams
 from planned_reboots import PlannedReboots
@@ -34,6 +36,8 @@ class FakeCluster:
         self.terminated: Callable[[str], bool] = lambda _instance: False
         self.marked: set[str] = set()  # instances that root has marked as leaving
         self.fenced: dict[str, float] = {}  # Pacemaker's history: name -> when
+        self.mark = 0  # of the CIB; with 0 the surveys report none
+        self.unupgraded: set[str] = set()  # names of the members that hold the migration back
         self.planned = PlannedReboots()
         self.remotes = FakeRemotes(self)
 
@@ -43,6 +47,12 @@ class FakeCluster:
         if state is None or not state.quorate:
             raise HelperError(Problem("made-up", "the cluster is not quorate"), refused=False)
         self.configured_at.setdefault(host.disk.uuid, self.now())
+
+    def migrate(self) -> None:
+        """Raise the mark, once every member is upgraded."""
+        if self.unupgraded:
+            raise HelperError(MIGRATION_PENDING(why=min(self.unupgraded)), refused=False)
+        self.mark = LEVEL
 
     def host(self, instance_id: str) -> FakeHost:
         """Return the host of an instance."""

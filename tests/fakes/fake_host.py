@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 from muster_common.errors import HelperError
 from muster_common.messages.message import Problem
 from muster_common.model.config_diff import Comparison
+from muster_common.model.migration import LEVEL
 from muster_common.model.repair import RepairResult
 from muster_common.model.steps import Verb
 from muster_spec.protocol.cluster_export import ClusterExport
@@ -42,6 +43,7 @@ DURATION = {
     Verb.SURVEY: 0.3,
     Verb.PROBE_FENCING: 1.0,
     Verb.COMPARE: 2.0,
+    Verb.MIGRATE: 1.0,
     Verb.PREPARE: 1.0,
     Verb.VALIDATE: 1.5,
     Verb.LAY: 1.5,
@@ -170,6 +172,8 @@ class FakeHost:
             members=self._members() if ours else (),
             remotes=self.cluster.remotes.of(self) if ours else (),
             leaving=self._leaving(),
+            agent_set=self.cluster.mark,
+            needs_migration=0 < self.cluster.mark < LEVEL,
         )
 
     def _members(self) -> tuple[Member, ...]:
@@ -289,6 +293,8 @@ class FakeHost:
             self.disk.built = True
         elif verb is Verb.CONFIGURE:
             self.cluster.configure(self)
+        elif verb is Verb.MIGRATE:
+            self.cluster.migrate()
         elif verb is Verb.FENCE and isinstance(params, FenceParams):
             shown = self.cluster.state_of(self)
             if shown is None or shown.offline:
