@@ -7,7 +7,6 @@ from xml.etree.ElementTree import Element
 from muster_common.pacemaker import cib_reader
 from muster_common.pacemaker.attributes import (
     DATA_LEDGER,
-    HOLDING,
     REPLICATION,
     REVISIONS,
     VOLUME_SWITCHES,
@@ -50,7 +49,6 @@ class Snapshot:
 
     Attributes:
         announced: by online member.
-        exempt: the online members whose release keeps no copies. Nothing waits for those.
     """
 
     def __init__(
@@ -71,9 +69,6 @@ class Snapshot:
         }
         pairs = [(node, *x) for node, values in online.items() for x in values.items() if x[1]]
         self.questions = frozenset(x for _, name, x in pairs if name.startswith(WAL_QUESTION))
-        # A database's agent announces the copies before it publishes what it holds.
-        probed = {node for node, name, _ in pairs if name.startswith(HOLDING)}
-        self.exempt = probed - self.announced.keys()
 
     @classmethod
     def of(cls, cib: Element) -> "Snapshot":
@@ -104,14 +99,14 @@ class Snapshot:
         return {node for node, x in self.announced.items() if x.numbers.get(name, 0) > number}
 
     def list_keeping(self, name: str) -> set[str]:
-        """Return the members that have stored the CIB's revision, or are exempt."""
+        """Return the members that have stored the CIB's revision."""
         revision = self.get(name)
         number = revision.number if revision.is_numbered else -1
-        return self.exempt | {n for n, x in self.announced.items() if x.numbers.get(name) == number}
+        return {n for n, x in self.announced.items() if x.numbers.get(name) == number}
 
     def list_answering(self, question: str) -> set[str]:
-        """Return the members that have announced their copies after a question, or are exempt."""
-        return self.exempt | {node for node, x in self.announced.items() if question in x.answered}
+        """Return the members that have announced their copies after a question."""
+        return {node for node, x in self.announced.items() if question in x.answered}
 
     def is_enough(self, nodes: Collection[str]) -> bool:
         """Return True for a majority; also for all that are online, where fewer have quorum."""
@@ -119,7 +114,7 @@ class Snapshot:
 
     def list_unheard(self, reader: str) -> frozenset[str]:
         """Return the members that have announced nothing, unless the others are enough."""
-        heard = self.online & {reader, *self.announced, *self.exempt}
+        heard = self.online & {reader, *self.announced}
         return frozenset() if self.is_enough(heard) else self.online - heard
 
 
