@@ -264,7 +264,7 @@ class EventStream:
         return lines
 
     def _read(self, response: HTTPResponse) -> None:
-        failure = None
+        failure: ClientError | None = None
         try:
             with response:
                 response.begin()
