@@ -42,9 +42,13 @@ _ASYNCHRONOUS = """SELECT 1 FROM (SELECT unnest(setconfig) FROM pg_db_role_setti
 UNION ALL SELECT name || '=' || setting FROM pg_file_settings) AS defaults (line)
 WHERE line ~* '^synchronous_commit=(local|off|false|no|0)$'"""
 # An error would log its statement, and with it the password.
+# Keep this text, although the role exists by then: a running primary has stored its digest, and
+# would take another for an edit of the secret, and overwrite a password that was set in SQL.
 _LOGIN = """SET synchronous_commit = local; SET standard_conforming_strings = on;
 SET log_statement = none; SET log_min_error_statement = panic; SET log_min_duration_statement = -1;
 \\set VERBOSITY terse
+SELECT format('CREATE ROLE %I LOGIN CREATEDB', {username})
+WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = {username}) \\gexec
 SELECT format('ALTER ROLE %I PASSWORD %L', {username}, {password}) \\gexec
 SELECT format('CREATE DATABASE %I OWNER %I', {dbname}, {username})
 WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = {dbname}) \\gexec

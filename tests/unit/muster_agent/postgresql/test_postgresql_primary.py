@@ -7,6 +7,7 @@ import pytest
 
 from muster_agent import cluster
 from muster_agent.postgresql import application, configuration, primary, secret
+from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.pacemaker import Member, Pacemaker, View
 from muster_agent.postgresql.rules import Position, Record, Standby, Voters
 from muster_agent.postgresql.server import Server, State
@@ -157,3 +158,19 @@ def test_secret_gets_the_identifier_that_keeps_a_new_cluster_from_starting_empty
     monkeypatch.setattr(application, "provide", lambda *_: None)
     primary.provide_login(node, View("postgres", {}, None), Record("7", "aa"))
     assert written == {"update" if stored else "create": "7"}
+
+
+@pytest.mark.parametrize(("password", "is_applied"), [("former", False), ("edited", True)])
+def test_upgrade_leaves_the_password_alone_until_the_secret_changes(
+    node, monkeypatch, password, is_applied
+):
+    stored = {"engine": "postgres", "username": "app", "password": password, "dbname": "app"}
+    stored |= {"port": node.options.port, "system_identifier": "7"}
+    statements = []
+    monkeypatch.setattr(secret, "read", lambda *_: stored)
+    monkeypatch.setattr(Server, "query", lambda _, sql, **__: statements.append(sql))
+    monkeypatch.setattr(application, "provide", lambda *_: None)
+    of_release = "f907cc06f0273b039123bcaae6777eefe5af60b047aba0b19325a7307ffd1bf6"  # from 0.6.0
+    node.markers.write_memo(Memo.LOGIN, of_release)
+    primary.provide_login(node, View("postgres", {}, None), Record("7", "aa"))
+    assert any("PASSWORD" in each for each in statements) == is_applied
