@@ -29,12 +29,15 @@ _STOP_STUB = 150.0  # seconds; typically under 1
 def prepare(host: Host, params: PrepareParams) -> Done:
     """Perform the remaining preparation steps. Idempotent."""
     found = Snapshot(host)
+    if params.is_formed:  # its owner may have restricted what the other steps once opened
+        return Done((*_profile(host, params), *_database_ports(host, found, params)))
     steps = chain(
         _clear_stub(host, found),
         _pcsd(host, found),
         _profile(host, params),
         _cloud_setup(host, found),
-        _firewall(host, found, params),
+        _firewall(host, found),
+        _database_ports(host, found, params),
     )
     return Done(tuple(steps))
 
@@ -111,7 +114,7 @@ def _cloud_setup(host: Host, found: Snapshot) -> Iterator[str]:
         yield "nm-cloud-setup is stopped"
 
 
-def _firewall(host: Host, found: Snapshot, params: PrepareParams) -> Iterator[str]:
+def _firewall(host: Host, found: Snapshot) -> Iterator[str]:
     """Open the cluster's ports where firewalld runs."""
     if not found.units[systemd.FIREWALLD].running:
         return
@@ -120,6 +123,11 @@ def _firewall(host: Host, found: Snapshot, params: PrepareParams) -> Iterator[st
         firewalld.admit(host, zone)
         opened = f"{firewalld.SERVICE} and port {firewalld.PEER_PORT}/tcp"
         yield f"firewalld allows {opened} in zone {zone}"
+
+
+def _database_ports(host: Host, found: Snapshot, params: PrepareParams) -> Iterator[str]:
+    if not found.units[systemd.FIREWALLD].running:
+        return
     for zone, port in firewalld.closed_to_databases(found, _read_spec(host, params)):
         firewalld.admit_port(host, zone, port)
         yield f"firewalld allows PostgreSQL's port {port}/tcp in zone {zone}"

@@ -81,11 +81,13 @@ class PrepareParams:
     """`prepare`: stub cluster cleared, pcsd running, AWS profile, nm-cloud-setup, firewall.
 
     `tags` and `agent_set` are those of `survey`: the profile depends on the spec's fence agent.
+    With `is_formed`, it only does what the spec can require later: the profile, a database's port.
     """
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     tags: Tags = field(default_factory=Tags)
     agent_set: AgentSet = MUSTER
+    is_formed: bool = False
 
 
 @dataclass(frozen=True)

@@ -174,7 +174,7 @@ TAKE_SPEC = ActionSpec(
 
 def _params(state: NodeState, step: Step, offer: str | None) -> Params:
     if step.verb is Verb.PREPARE:
-        return PrepareParams(state.tags or Tags(), queries.spec_of(state).agent_set)
+        return PrepareParams(state.tags or Tags(), queries.spec_of(state).agent_set, state.formed)
     about, tags, digest = required.identity(state), state.tags or Tags(), queries.digest_of(state)
     match step.verb:
         case Verb.START:

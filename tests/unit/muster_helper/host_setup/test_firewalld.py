@@ -175,4 +175,20 @@ def test_formed_member_opens_the_port_of_a_new_database(node, firewalld):
     found = survey(node.host(), SurveyParams())
     facts = replace(found, corosync=CorosyncConfig.OURS, running=True, trusted=True)
     assert member_step(facts, need_proof=False).step.verb is Verb.PREPARE
-    assert list_opened(node, firewalld) == {"5432/tcp"}
+    prepare(node.host(), PrepareParams(is_formed=True))
+    assert firewalld.open["public"] - OPENED == {"5432/tcp"}
+
+
+def test_formed_member_that_limits_fence_aws_opens_and_starts_nothing(node, firewalld):
+    join(node)
+    prepare(node.host(), PrepareParams())
+    firewalld.open["public"] = frozenset()  # the owner admits the peers by rules of their own
+    node.units["pcsd.service"] = stopped = ["loaded", "inactive", "disabled"]
+    edit(node, "[cluster]", '[fencing]\nagent = "fence_aws"\n[cluster]')
+    found = survey(node.host(), SurveyParams())
+    facts = replace(found, corosync=CorosyncConfig.OURS, running=True, trusted=True)
+    assert member_step(facts, need_proof=False).step.verb is Verb.PREPARE
+    prepare(node.host(), PrepareParams(is_formed=True))
+    assert "max_attempts" in node.paths.aws_config.read_text()
+    assert firewalld.open["public"] == set()
+    assert node.units["pcsd.service"] == stopped == ["loaded", "inactive", "disabled"]

@@ -101,7 +101,7 @@ async def test_progress_arrives_before_the_result(answering: Answering) -> None:
     done = await helper.change(Verb.PREPARE, PrepareParams(), heard.append)
     assert done == Done(("pcsd runs",))
     assert heard == ["starting pcsd", "writing the AWS profile"]
-    params = {"tags": {"cluster": None, "size": None}, "agent_set": PrepareParams().agent_set}
+    params = {"tags": {"cluster": None, "size": None}, "agent_set": 6, "is_formed": False}
     assert asked == [{"verb": "prepare", "params": params}]
 
 
