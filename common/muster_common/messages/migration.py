@@ -19,7 +19,7 @@ MIGRATION_WOULD_DISTURB = Message(
 )
 MIGRATION_FIRST = Message(
     "migration-needed-first",
-    "the cluster cannot change its agents yet",
+    "the cluster cannot take this change yet",
     "its configuration is not migrated",
     "run `muster status` on the DC to see what the migration waits for, then plan again",
 )

@@ -16,6 +16,7 @@ from muster_helper.checks.guards import refuse, unless_of_cluster, unless_runnin
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import agent_swap, cib, stonith_device
 from muster_helper.maintenance import fresh_starts, grow_disks, pcs_dialect, prediction
+from muster_helper.migration import expiry
 from muster_helper.migration.configuration import is_outdated, migrated
 from muster_helper.system import spec_history
 from muster_helper.system.node import Host
@@ -106,7 +107,9 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
 
 
 def _unless_migration_first(live: Element, spec: Spec, params: CompareParams) -> None:
-    """Refuse to write another mark before the migration, which would then skip its steps."""
+    """Refuse a change after which the migration would skip a step, such as another mark."""
+    if params.changed and expiry.is_displaced(live, spec):
+        refuse(MIGRATION_FIRST())
     is_open = is_outdated(live) and params.changed and MARK not in spec.resource_defaults
     if is_open and agent_sets.of_cib(migrated(live, spec)) != agent_sets.mark(spec):
         refuse(MIGRATION_FIRST())

@@ -5,7 +5,8 @@ from dataclasses import replace
 from functools import cache, partial
 
 from muster_common import redaction
-from muster_common.errors import HelperError
+from muster_common.errors import HelperError, SettingsError
+from muster_common.host import cluster_mark
 from muster_common.messages.cluster import adoption as messages
 from muster_common.messages.message import Problem
 from muster_common.model.config_diff import Part, Place
@@ -17,13 +18,14 @@ from muster_helper.checks import preconditions
 from muster_helper.checks.guards import unless_running
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import agent_metadata, agent_operations
+from muster_helper.migration.configuration import migrated
 from muster_helper.system.node import Host
 from muster_spec.plan.export import exported
 from muster_spec.plan.validate import validate
 from muster_spec.protocol.cluster_export import ClusterExport
 from muster_spec.protocol.helper_protocol import ExportParams
 from muster_spec.spec.loader import tables_of
-from muster_spec.spec.schema import Spec
+from muster_spec.spec.schema import Spec, Tags
 from muster_spec.tables import nodes
 from muster_spec.tables.cluster import SIZES
 from muster_spec.tables.facts import Facts, Metadata
@@ -46,7 +48,7 @@ def with_secrets(host: Host, *, adoption: bool) -> ClusterExport:
     """
     found = Snapshot(host)
     unless_running(found)
-    live = read(found)
+    live = read(found) if adoption else _as_migrated(host, read(found))
     host.reach("export:middle")
     spec, unsupported = exported(live)
     return ClusterExport(
@@ -56,6 +58,16 @@ def with_secrets(host: Host, *, adoption: bool) -> ClusterExport:
         live.members,
         tuple(obstacles(found, live, spec)) if adoption else (),
     )
+
+
+def _as_migrated(host: Host, live: Live) -> Live:
+    """Leave out the former defaults of muster's own cluster: a spec that names them keeps them."""
+    if not cluster_mark.is_valid(host.paths):
+        return live
+    try:  # the size only has to pass validation
+        return replace(live, root=migrated(live.root, host.settings(Tags(live.name, 2)).spec))
+    except SettingsError:  # an export is a way to replace a lost spec
+        return live
 
 
 def read(found: Snapshot) -> Live:

@@ -5,6 +5,7 @@ supervisor retries failures instead (ADR 51).
 """
 
 from collections.abc import Mapping
+from xml.etree.ElementTree import Element
 
 from muster_common.pacemaker import cib_reader
 from muster_helper.migration.editing import DEFAULTS, Editor, is_duration
@@ -21,13 +22,14 @@ _UNTIL_CLEANUP = frozenset({"block", "standby", "stop"})  # values of on-fail th
 
 def remove(editor: Editor, spec: Spec) -> None:
     """Remove the cluster's timeout, and then those that exempted single resources from it."""
-    if cib_reader.migration_level(editor.cib) != _LEVEL or _NAME in spec.resource_defaults:
+    if not _is_due(editor.cib, spec):
         return
-    usual, live = _compute_default(spec), cib_reader.defaults(editor.cib).get(_NAME)
-    if is_duration(live, f"{usual}s"):
+    if usual := _find_computed(editor.cib, spec):
         editor.remove(editor.section("rsc_defaults"), DEFAULTS, _NAME)
-    elif live is not None:
+    elif _NAME in cib_reader.defaults(editor.cib):
         return  # an administrator's timeout still needs the exemptions
+    else:
+        usual = _compute_default(spec)
     for resource in spec.resource:
         primitive = editor.primitives.get(resource.id)
         own = _compute_exemption(resource, usual)
@@ -37,6 +39,29 @@ def remove(editor: Editor, spec: Spec) -> None:
             editor, resource.id
         ):
             editor.remove(primitive, DEFAULTS, _NAME)
+
+
+def is_displaced(cib: Element, spec: Spec) -> bool:
+    """Return True if the cluster's timeout would look like a manual one once a spec is applied."""
+    return _is_due(cib, spec) and _find_computed(cib, spec) not in {0, _compute_default(spec)}
+
+
+def _is_due(cib: Element, spec: Spec) -> bool:
+    return cib_reader.migration_level(cib) == _LEVEL and _NAME not in spec.resource_defaults
+
+
+def _find_computed(cib: Element, spec: Spec) -> int:
+    """Return the cluster's timeout in seconds, 0 if it is missing or an administrator's.
+
+    The spec may have an edit that is not applied yet, so the CIB's operations can explain it too.
+    """
+    listed = {each.id for each in spec.resource}
+    primitives = cib.iterfind("configuration/resources//primitive")
+    stored = [op.attrib for x in primitives if x.get("id") in listed for op in x.iter("op")]
+    stored.append(cib_reader.defaults(cib, cib_reader.OPERATION_DEFAULT))
+    of_cib = max(_LEAST, *(_seconds(each, "timeout") + _MARGIN for each in stored))
+    live = cib_reader.defaults(cib).get(_NAME)
+    return next((x for x in (_compute_default(spec), of_cib) if is_duration(live, f"{x}s")), 0)
 
 
 def _may_inherit(editor: Editor, name: str) -> bool:

@@ -12,7 +12,7 @@ from pathlib import Path
 from muster_common import atomic_files
 from muster_common.errors import SettingsError
 from muster_helper.system.node import Host
-from muster_spec.spec.loader import Settings, of_tables, tables_of
+from muster_spec.spec.loader import Settings, normalized, of_tables, tables_of
 from muster_spec.spec.schema import Spec
 from muster_spec.tables.registry import TABLES
 
@@ -46,8 +46,8 @@ def former(host: Host, spec: Spec, applied: Mapping[str, str]) -> tuple[Spec, tu
         with suppress(ValueError):
             text = host.read(_file(host, key, applied[key])) if applied[key] else "[]"
             found[key] = json.loads(text or "")
-    try:
-        return of_tables(tables_of(spec) | found), tuple(found)
+    try:  # a stored version may have other spellings, which are no change of the spec
+        return normalized(of_tables(tables_of(spec) | found)), tuple(found)
     except SettingsError:
         return spec, ()
 

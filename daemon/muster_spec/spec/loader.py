@@ -171,13 +171,14 @@ def _examined(written: Sources) -> tuple[Settings | None, Problems]:
         for message, found in ((NUMBER_ROUNDED, each.rounded), (BOOLEAN_AS_TEXT, each.booleans))
         for path, text in found
     )
-    normal = _normalized(spec)
+    normal = normalized(spec)
     as_written = None if normal == spec else spec
     settings = Settings(normal, origins, _hash(said), keys, written=as_written, misread=misread)
     return settings._with_agents(spec.agent_set), ()
 
 
-def _normalized(spec: Spec) -> Spec:
+def normalized(spec: Spec) -> Spec:
+    """Return the spec with canonical options."""
     return database_options.normalized(option_values.normalized(spec))
 
 

@@ -1,5 +1,6 @@
 """An upgraded cluster keeps its agents, and gets others through plan and apply."""
 
+import shutil
 from dataclasses import replace
 from xml.etree import ElementTree
 
@@ -12,7 +13,9 @@ from tests.unit.muster_helper.maintenance.test_apply_plan import (
 )
 
 from fake_member import DEVICE, FakeMember
+from fake_node import IDENTITY
 from muster_common.errors import HelperError
+from muster_common.host import cluster_mark
 from muster_common.host.runner import RunResult
 from muster_common.messages.cluster.running import PLAN_INCOMPLETE
 from muster_common.messages.migration import MIGRATION_FIRST
@@ -21,7 +24,9 @@ from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import agent_swap, cib
 from muster_helper.maintenance.apply_plan import apply
 from muster_helper.maintenance.diff_config import compare, compared
+from muster_helper.maintenance.export_cluster import with_secrets
 from muster_helper.migration.configuration import migrated
+from muster_helper.system import spec_history
 from muster_spec.protocol.helper_protocol import ApplyParams
 from muster_spec.spec import agent_sets
 from muster_spec.spec.schema import Tags
@@ -124,6 +129,46 @@ def test_another_change_does_not_wait_for_the_migration(pending):
     change_spec(pending, "[resource-defaults]\nresource-stickiness = 7")
     found = compare(pending.host(), params(pending, "resource-defaults.resource-stickiness"))
     assert [each.argv[-1] for each in found.commands] == ["resource-stickiness=7"]
+
+
+def test_a_longer_action_waits_until_the_computed_failure_timeout_is_gone(tmp_path):
+    node = FakeMember(tmp_path / "node")
+    change_spec(node, SERVICE)
+    run_cluster(node)
+    by_hand(node, f"resource defaults update {attributes.MARK}=2 failure-timeout=150s")
+    change_spec(node, 'operations = { stop = { timeout = "600s" } }')
+    with refused(MIGRATION_FIRST):
+        compare(node.host(), params(node, "resource"))
+    migrate(node)
+    assert "failure-timeout" not in cib_reader.defaults(cib.parse(node.live))
+    request = params(node, "resource")
+    assert compared(Snapshot(node.host(), request.configure.identity), request)[0].commands
+
+
+def test_a_stored_spelling_stays_drift_when_another_resource_changes(tmp_path):
+    node = FakeMember(tmp_path / "node")
+    entry = '[[resource]]\nid = "{}"\nagent = "ocf:heartbeat:Dummy"\n'
+    change_spec(node, entry.format("cache") + "clone = { clone_max = 1 }")
+    run_cluster(node)
+    node.live = node.live.replace('name="clone-max"', 'name="clone_max"')  # as edition 1 stored it
+    settings = node.host().settings(Tags())
+    shutil.rmtree(node.paths.state / "spec-history", ignore_errors=True)
+    spec_history.remember(node.host(), replace(settings, spec=settings.written))
+    change_spec(node, entry.format("other"))
+    request = replace(params(node, "resource"), applied=(("resource", settings.keys["resource"]),))
+    found, _ = compared(Snapshot(node.host(), request.configure.identity), request)
+    assert [each.argv[:3] for each in found.commands] == [("resource", "create", "other")]
+    assert {each.place.name for each in found.differences if each.drift} >= {"clone-max"}
+
+
+def test_an_export_names_no_value_that_the_migration_is_going_to_change(pending):
+    def export_options():
+        return with_secrets(pending.host(), adoption=False).spec["fencing"].get("options", {})
+
+    pending.answers["crm_resource"] = RunResult(1, "", "no metadata")
+    assert export_options()["stonith-max-attempts"] == 400  # not muster's cluster
+    cluster_mark.write(pending.paths, IDENTITY.uuid)
+    assert "stonith-max-attempts" not in export_options()
 
 
 def test_the_move_updates_the_options_of_the_distributions_agents_that_the_spec_names(old):

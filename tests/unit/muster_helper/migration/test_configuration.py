@@ -156,6 +156,12 @@ def test_computed_failure_timeouts_end_together():
     assert timeouts(after("web-2")).keys() == {"fence-web"}
 
 
+def test_computed_failure_timeouts_end_despite_an_edit_that_is_not_applied(tmp_path):
+    more = '[[resource]]\nid = "new"\nagent = "ocf:heartbeat:Dummy"\n'
+    more += 'operations = { start = { timeout = "600s" } }'
+    assert timeouts(after("web-2", more=more, tmp_path=tmp_path)).keys() == {"fence-web"}
+
+
 @pytest.mark.parametrize("has_rule", [False, True])
 def test_exemptions_stay_while_an_administrators_timeout_needs_them(has_rule):
     root = read_cib("web-2")
