@@ -107,8 +107,8 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
 
 
 def _unless_migration_first(live: Element, spec: Spec, params: CompareParams) -> None:
-    """Refuse a change after which the migration would skip a step, such as another mark."""
-    if params.changed and expiry.is_displaced(live, spec):
+    """Refuse a change that is unsafe without the migration, or would make it skip a step."""
+    if params.changed and expiry.is_in_the_way(live, spec):
         refuse(MIGRATION_FIRST())
     is_open = is_outdated(live) and params.changed and MARK not in spec.resource_defaults
     if is_open and agent_sets.of_cib(migrated(live, spec)) != agent_sets.mark(spec):

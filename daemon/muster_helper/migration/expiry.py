@@ -41,9 +41,17 @@ def remove(editor: Editor, spec: Spec) -> None:
             editor.remove(primitive, DEFAULTS, _NAME)
 
 
-def is_displaced(cib: Element, spec: Spec) -> bool:
-    """Return True if the cluster's timeout would look like a manual one once a spec is applied."""
-    return _is_due(cib, spec) and _find_computed(cib, spec) not in {0, _compute_default(spec)}
+def is_in_the_way(cib: Element, spec: Spec) -> bool:
+    """Return True if a spec would need another timeout, or an exemption that the cluster lacks."""
+    if not _is_due(cib, spec) or not (usual := _find_computed(cib, spec)):
+        return False
+    primitives = Editor(cib).primitives
+    exempt = {
+        name for name, each in primitives.items() if _NAME in cib_reader.pairs(each, DEFAULTS)
+    }
+    exempt.update(each.id for each in spec.resource if _NAME in each.meta)
+    needing = {each.id for each in spec.resource if _compute_exemption(each, usual)}
+    return usual != _compute_default(spec) or not needing <= exempt
 
 
 def _is_due(cib: Element, spec: Spec) -> bool:

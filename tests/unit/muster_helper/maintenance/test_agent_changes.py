@@ -131,12 +131,15 @@ def test_another_change_does_not_wait_for_the_migration(pending):
     assert [each.argv[-1] for each in found.commands] == ["resource-stickiness=7"]
 
 
-def test_a_longer_action_waits_until_the_computed_failure_timeout_is_gone(tmp_path):
+@pytest.mark.parametrize("options", ['timeout = "600s"', 'on-fail = "block"'])
+def test_an_action_that_expiry_would_undo_waits_until_the_computed_timeout_is_gone(
+    tmp_path, options
+):
     node = FakeMember(tmp_path / "node")
     change_spec(node, SERVICE)
     run_cluster(node)
     by_hand(node, f"resource defaults update {attributes.MARK}=2 failure-timeout=150s")
-    change_spec(node, 'operations = { stop = { timeout = "600s" } }')
+    change_spec(node, f"operations = {{ stop = {{ {options} }} }}")
     with refused(MIGRATION_FIRST):
         compare(node.host(), params(node, "resource"))
     migrate(node)
