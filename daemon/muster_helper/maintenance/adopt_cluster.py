@@ -1,7 +1,7 @@
 """`adopt`: take over a running cluster without stopping a resource.
 
 muster's fence device is created and started first. Only then is its predecessor deleted. Everything
-else stays as it is.
+else stays as it is. The spec names the cluster's values, so the migration only records its level.
 """
 
 from collections.abc import Iterable, Iterator
