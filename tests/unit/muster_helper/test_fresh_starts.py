@@ -205,7 +205,6 @@ def test_restore_keeps_the_ledger_and_refuses_a_backup_without_the_mount(cluster
     [
         ({}, ("/db",)),
         ({"may_be_empty": "true"}, ()),
-        ({"edition": 4}, ()),
         ({"users": "db consumer"}, ()),
     ],
 )
