@@ -2,7 +2,7 @@
 
 import ast
 from collections.abc import Iterator
-from itertools import filterfalse, pairwise
+from itertools import pairwise
 from typing import Any
 
 import pytest
@@ -30,10 +30,6 @@ RELEASES = [Recording(each) for each in sorted(RECORDED.iterdir())]
 HELPER = STACKS.parents[1] / "daemon/muster_helper"
 # What pcs says to words that it does not know (pcs/usage.py, pcs/cli/common/errors.py).
 NOT_UNDERSTOOD = ("Usage:", "Syntax has changed", "not supported in this command", "not recognized")
-ADDRESS_AGENTS = {
-    "ocf:muster:awsaddress",
-    *(f"ocf:heartbeat:{name}" for name in ("awsvip", "awseip", "aws-vpc-move-ip")),
-}
 
 each_release = pytest.mark.parametrize("release", RELEASES, ids=lambda each: each.folder.name)
 
@@ -42,28 +38,13 @@ def test_the_three_generations_are_here() -> None:
     assert {each.folder.name.rpartition(".")[0] for each in RELEASES} == {"0.10", "0.11", "0.12"}
 
 
-def is_unrecorded(argv: tuple[str, ...]) -> bool:
-    """Return True for the commands whose defaults have changed since the recording."""
-    return argv[:2] in {("property", "set"), ("stonith", "create")} or any(
-        word in ADDRESS_AGENTS or word.endswith("-start-failed") for word in argv
-    )
-
-
 @each_release
 @pytest.mark.parametrize("name", ["spec", "changed"])
 def test_pcs_accepts_every_command_of_a_spec(release: Recording, name: str) -> None:
     said = release.said(name)
-    wanted = [each.argv for each in commands(settings(name), release.parameters)]
-    assert [*filterfalse(is_unrecorded, wanted)] == [*filterfalse(is_unrecorded, said)]
+    assert [each.argv for each in commands(settings(name), release.parameters)] == list(said)
     assert {argv: words for argv, (status, words) in said.items() if status} == {}
     assert release.answers[f"{name} verified"] == [0, ""], "crm_verify"
-
-
-@pytest.mark.xfail(reason="fence devices and addresses were recorded with their former defaults")
-@each_release
-def test_every_command_of_a_spec_is_recorded(release: Recording) -> None:
-    wanted = [each.argv for each in commands(settings("spec"), release.parameters)]
-    assert wanted == list(release.said("spec"))
 
 
 @each_release

@@ -1,10 +1,10 @@
-<cib crm_feature_set="3.20.0" validate-with="pacemaker-4.0" epoch="47" num_updates="0" admin_epoch="0">
+<cib crm_feature_set="3.20.0" validate-with="pacemaker-4.0" epoch="50" num_updates="0" admin_epoch="0">
  <configuration>
   <crm_config>
    <cluster_property_set id="cib-bootstrap-options">
     <nvpair id="option-stonith-enabled" name="stonith-enabled" value="true" />
     <nvpair id="cib-bootstrap-options-stonith-timeout" name="stonith-timeout" value="600s" />
-    <nvpair id="cib-bootstrap-options-stonith-max-attempts" name="stonith-max-attempts" value="400" />
+    <nvpair id="cib-bootstrap-options-stonith-max-attempts" name="stonith-max-attempts" value="1000000" />
     <nvpair id="cib-bootstrap-options-concurrent-fencing" name="concurrent-fencing" value="true" />
     <nvpair id="cib-bootstrap-options-enable-acl" name="enable-acl" value="true" />
     <nvpair id="cib-bootstrap-options-placement-strategy" name="placement-strategy" value="minimal" />
@@ -17,8 +17,10 @@
     <instance_attributes id="fence-web-instance_attributes">
      <nvpair id="fence-web-instance_attributes-disable_timeout" name="disable_timeout" value="false" />
      <nvpair id="fence-web-instance_attributes-filter" name="filter" value="tag:muster:cluster=web" />
+     <nvpair id="fence-web-instance_attributes-pcmk_action_limit" name="pcmk_action_limit" value="-1" />
      <nvpair id="fence-web-instance_attributes-pcmk_delay_max" name="pcmk_delay_max" value="7s" />
      <nvpair id="fence-web-instance_attributes-pcmk_host_map" name="pcmk_host_map" value="ip-10-0-0-11:i-00000000000000001;ip-10-0-0-12:i-00000000000000002;ip-10-0-0-13:i-00000000000000003" />
+     <nvpair id="fence-web-instance_attributes-pcmk_monitor_retries" name="pcmk_monitor_retries" value="1" />
      <nvpair id="fence-web-instance_attributes-pcmk_off_retries" name="pcmk_off_retries" value="1" />
      <nvpair id="fence-web-instance_attributes-pcmk_off_timeout" name="pcmk_off_timeout" value="150" />
      <nvpair id="fence-web-instance_attributes-pcmk_reboot_action" name="pcmk_reboot_action" value="off" />
@@ -27,6 +29,9 @@
      <nvpair id="fence-web-instance_attributes-power_timeout" name="power_timeout" value="200" />
      <nvpair id="fence-web-instance_attributes-region" name="region" value="eu-west-1" />
     </instance_attributes>
+    <meta_attributes id="fence-web-meta_attributes">
+     <nvpair id="fence-web-meta_attributes-failure-timeout" name="failure-timeout" value="150s" />
+    </meta_attributes>
     <operations>
      <op name="monitor" interval="300s" timeout="60s" id="fence-web-monitor-interval-300s" />
      <op name="start" timeout="60s" interval="0s" id="fence-web-start-interval-0s" />
@@ -36,7 +41,9 @@
     <instance_attributes id="isolate-instance_attributes">
      <nvpair id="isolate-instance_attributes-disable_timeout" name="disable_timeout" value="false" />
      <nvpair id="isolate-instance_attributes-filter" name="filter" value="tag:muster:cluster=web" />
+     <nvpair id="isolate-instance_attributes-pcmk_action_limit" name="pcmk_action_limit" value="-1" />
      <nvpair id="isolate-instance_attributes-pcmk_host_map" name="pcmk_host_map" value="ip-10-0-0-11:i-00000000000000001;ip-10-0-0-12:i-00000000000000002;ip-10-0-0-13:i-00000000000000003" />
+     <nvpair id="isolate-instance_attributes-pcmk_monitor_retries" name="pcmk_monitor_retries" value="1" />
      <nvpair id="isolate-instance_attributes-pcmk_off_retries" name="pcmk_off_retries" value="1" />
      <nvpair id="isolate-instance_attributes-pcmk_off_timeout" name="pcmk_off_timeout" value="150" />
      <nvpair id="isolate-instance_attributes-pcmk_reboot_action" name="pcmk_reboot_action" value="off" />
@@ -98,15 +105,17 @@
     <primitive id="privip-10-0-0-68" class="ocf" type="awsvip" provider="heartbeat">
      <instance_attributes id="privip-10-0-0-68-instance_attributes">
       <nvpair id="privip-10-0-0-68-instance_attributes-auth_type" name="auth_type" value="role" />
+      <nvpair id="privip-10-0-0-68-instance_attributes-awscli" name="awscli" value="/usr/libexec/muster/muster-aws" />
       <nvpair id="privip-10-0-0-68-instance_attributes-region" name="region" value="eu-west-1" />
       <nvpair id="privip-10-0-0-68-instance_attributes-secondary_private_ip" name="secondary_private_ip" value="10.0.0.68" />
      </instance_attributes>
      <operations>
       <op name="migrate_from" interval="0s" timeout="30s" id="privip-10-0-0-68-migrate_from-interval-0s" />
       <op name="migrate_to" interval="0s" timeout="30s" id="privip-10-0-0-68-migrate_to-interval-0s" />
-      <op name="monitor" interval="60s" timeout="60s" id="privip-10-0-0-68-monitor-interval-60s" />
-      <op name="start" timeout="180s" interval="0s" id="privip-10-0-0-68-start-interval-0s" />
-      <op name="stop" timeout="180s" interval="0s" id="privip-10-0-0-68-stop-interval-0s" />
+      <op name="monitor" interval="60s" timeout="60s" on-fail="ignore" id="privip-10-0-0-68-monitor-interval-60s" />
+      <op name="monitor" interval="0s" timeout="30s" on-fail="ignore" id="privip-10-0-0-68-monitor-interval-0s" />
+      <op name="start" timeout="90s" interval="0s" id="privip-10-0-0-68-start-interval-0s" />
+      <op name="stop" timeout="60s" on-fail="ignore" interval="0s" id="privip-10-0-0-68-stop-interval-0s" />
       <op name="validate" interval="0s" timeout="10s" id="privip-10-0-0-68-validate-interval-0s" />
      </operations>
     </primitive>
@@ -126,6 +135,7 @@
       <nvpair id="elastic-10-0-0-68-instance_attributes-allocation_id" name="allocation_id" value="eipalloc-0123456789abcdef0" />
       <nvpair id="elastic-10-0-0-68-instance_attributes-api_delay" name="api_delay" value="1" />
       <nvpair id="elastic-10-0-0-68-instance_attributes-auth_type" name="auth_type" value="role" />
+      <nvpair id="elastic-10-0-0-68-instance_attributes-awscli" name="awscli" value="/usr/libexec/muster/muster-aws" />
       <nvpair id="elastic-10-0-0-68-instance_attributes-elastic_ip" name="elastic_ip" value="192.0.2.10" />
       <nvpair id="elastic-10-0-0-68-instance_attributes-private_ip_address" name="private_ip_address" value="10.0.0.68" />
       <nvpair id="elastic-10-0-0-68-instance_attributes-region" name="region" value="eu-west-1" />
@@ -133,9 +143,10 @@
      <operations>
       <op name="migrate_from" interval="0s" timeout="30s" id="elastic-10-0-0-68-migrate_from-interval-0s" />
       <op name="migrate_to" interval="0s" timeout="30s" id="elastic-10-0-0-68-migrate_to-interval-0s" />
-      <op name="monitor" interval="60s" timeout="60s" id="elastic-10-0-0-68-monitor-interval-60s" />
-      <op name="start" timeout="180s" interval="0s" id="elastic-10-0-0-68-start-interval-0s" />
-      <op name="stop" timeout="180s" interval="0s" id="elastic-10-0-0-68-stop-interval-0s" />
+      <op name="monitor" interval="60s" timeout="60s" on-fail="ignore" id="elastic-10-0-0-68-monitor-interval-60s" />
+      <op name="monitor" interval="0s" timeout="30s" on-fail="ignore" id="elastic-10-0-0-68-monitor-interval-0s" />
+      <op name="start" timeout="90s" interval="0s" id="elastic-10-0-0-68-start-interval-0s" />
+      <op name="stop" timeout="60s" on-fail="ignore" interval="0s" id="elastic-10-0-0-68-stop-interval-0s" />
       <op name="validate" interval="0s" timeout="10s" id="elastic-10-0-0-68-validate-interval-0s" />
      </operations>
     </primitive>
@@ -164,15 +175,18 @@
     <primitive id="overlay-192-168-50-5" class="ocf" type="aws-vpc-move-ip" provider="heartbeat">
      <instance_attributes id="overlay-192-168-50-5-instance_attributes">
       <nvpair id="overlay-192-168-50-5-instance_attributes-auth_type" name="auth_type" value="role" />
+      <nvpair id="overlay-192-168-50-5-instance_attributes-awscli" name="awscli" value="/usr/libexec/muster/muster-aws" />
       <nvpair id="overlay-192-168-50-5-instance_attributes-interface" name="interface" value="ens5" />
       <nvpair id="overlay-192-168-50-5-instance_attributes-ip" name="ip" value="192.168.50.5" />
+      <nvpair id="overlay-192-168-50-5-instance_attributes-monapi" name="monapi" value="true" />
       <nvpair id="overlay-192-168-50-5-instance_attributes-region" name="region" value="eu-west-1" />
       <nvpair id="overlay-192-168-50-5-instance_attributes-routing_table" name="routing_table" value="rtb-0123456789abcdef0" />
      </instance_attributes>
      <operations>
-      <op name="monitor" interval="60s" timeout="60s" id="overlay-192-168-50-5-monitor-interval-60s" />
-      <op name="start" timeout="180s" interval="0s" id="overlay-192-168-50-5-start-interval-0s" />
-      <op name="stop" timeout="180s" interval="0s" id="overlay-192-168-50-5-stop-interval-0s" />
+      <op name="monitor" interval="60s" timeout="60s" on-fail="ignore" id="overlay-192-168-50-5-monitor-interval-60s" />
+      <op name="monitor" interval="0s" timeout="30s" on-fail="ignore" id="overlay-192-168-50-5-monitor-interval-0s" />
+      <op name="start" timeout="90s" interval="0s" id="overlay-192-168-50-5-start-interval-0s" />
+      <op name="stop" timeout="60s" on-fail="ignore" interval="0s" id="overlay-192-168-50-5-stop-interval-0s" />
      </operations>
     </primitive>
    </group>
@@ -183,7 +197,7 @@
      </instance_attributes>
      <operations>
       <op name="monitor" interval="10s" timeout="30s" id="vip-10-0-0-70-monitor-interval-10s" />
-      <op name="start" timeout="180s" interval="0s" id="vip-10-0-0-70-start-interval-0s" />
+      <op name="start" timeout="120s" interval="0s" id="vip-10-0-0-70-start-interval-0s" />
       <op name="stop" timeout="60s" interval="0s" id="vip-10-0-0-70-stop-interval-0s" />
      </operations>
     </primitive>
@@ -295,6 +309,21 @@
    </rsc_location>
    <rsc_ticket id="ticket-site-spare" loss-policy="stop" ticket="site" rsc="spare" />
    <rsc_order first="queue" then="httpd" id="order-broker-page-promote-start" first-action="promote" then-action="start" />
+   <rsc_location id="privip-10-0-0-68-start-failed" rsc="privip-10-0-0-68">
+    <rule id="privip-10-0-0-68-start-failed-rule" boolean-op="and" score="-INFINITY">
+     <expression id="privip-10-0-0-68-start-failed-rule-expr" attribute="fail-count-privip-10-0-0-68#start_0" operation="defined" />
+    </rule>
+   </rsc_location>
+   <rsc_location id="elastic-10-0-0-68-start-failed" rsc="elastic-10-0-0-68">
+    <rule id="elastic-10-0-0-68-start-failed-rule" boolean-op="and" score="-INFINITY">
+     <expression id="elastic-10-0-0-68-start-failed-rule-expr" attribute="fail-count-elastic-10-0-0-68#start_0" operation="defined" />
+    </rule>
+   </rsc_location>
+   <rsc_location id="overlay-192-168-50-5-start-failed" rsc="overlay-192-168-50-5">
+    <rule id="overlay-192-168-50-5-start-failed-rule" boolean-op="and" score="-INFINITY">
+     <expression id="overlay-192-168-50-5-start-failed-rule-expr" attribute="fail-count-overlay-192-168-50-5#start_0" operation="defined" />
+    </rule>
+   </rsc_location>
   </constraints>
   <rsc_defaults>
    <meta_attributes id="rsc_defaults-meta_attributes">
