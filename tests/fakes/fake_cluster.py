@@ -166,6 +166,7 @@ class FakeCluster:
             offline=tuple(sorted(h.name for h in members if h not in partition)),
             resources=self._resources(host.disk.uuid, online[0], quorate=quorate),
             failures=(),
+            changed_at=str(self.mark),
             leaving=tuple(sorted(h.name for h in leaving if h.instance_id in self.marked)),
             fenced={name: self.fenced[name] for name in names if name in self.fenced},
             reboots={n: mark for n, mark in self.planned.marks.items() if n in online},

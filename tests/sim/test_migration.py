@@ -35,3 +35,14 @@ async def test_conductor_migrates_once_the_last_member_is_upgraded(boot):
     await whole(region)
     assert (count(region, Verb.MIGRATE), count(region, Verb.PROBE_FENCING)) == (asked, probes)
     assert {node.record.applied["cluster.edition"] for node in region.nodes} == {"6"}
+
+
+async def test_a_restored_cib_is_migrated_before_the_next_regular_survey(boot):
+    region = boot(1, 3)
+    cluster = region.nodes[0].host.cluster
+    cluster.mark = LEVEL
+    await whole(region)
+    await asyncio.sleep(100)
+    cluster.mark = 5
+    await asyncio.sleep(40)
+    assert cluster.mark == LEVEL

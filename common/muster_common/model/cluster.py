@@ -122,6 +122,7 @@ class ClusterState:
     failures: tuple[str, ...]  # failed actions, as sentences
     unfenced: bool = False  # stonith-enabled is false
     maintained: bool = False  # maintenance-mode is true
+    changed_at: str = ""  # when the configuration was last changed, as crm_mon prints it
     leaving: tuple[str, ...] = ()  # online nodes that root has marked with `LEAVES`
     accepts_loss: Mapping[str, str] = field(default_factory=dict)  # online node -> `ACCEPTS_LOSS`
     # why online members run no resources, or unmanaged ones: standby, maintenance, bad health

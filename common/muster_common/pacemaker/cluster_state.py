@@ -123,6 +123,7 @@ def read(root: Element) -> ClusterState | None:
     total = [ban for ban in placement.bans if ban.is_total]
     return replace(
         outline,
+        changed_at=crm_mon.last_change(root).get("time", ""),
         resources=placement.resources,
         failures=tuple(map(_describe_failure, failures)),
         accepts_loss=attribute_values(root, ACCEPTS_LOSS),

@@ -55,6 +55,7 @@ GREET_FAILED = 2.0  # minimum after an unanswered hello, while forming
 READ_ENDING = 2.0  # while resources wait for an instance to finish terminating
 SPEC_RETRY = 15.0  # seconds between reads of a spec that cannot be used
 SURVEY_EVERY = 30.0  # seconds between surveys of this node while forming
+_CHANGE_SETTLED = 10.0  # seconds from a change of the CIB, so that no survey slows a switchover
 _MOVE_BEGUN = 2.0  # seconds from a standby or a constraint until the move that it causes shows
 TOKEN_EVERY = 3600.0  # seconds between reads of the token's source
 LIMITS_EVERY = 15.0  # seconds between checks of the founders' EC2 limits
@@ -149,11 +150,18 @@ def _survey_due(state: NodeState) -> Due:
         whole = state.cluster is not None and not state.cluster.offline
         settled = state.formed and whole and not cluster_peers.is_behind(state)
         settled = settled and not state.facts.moves  # their removal causes no other visible change
+        settled = settled and not _may_be_restored(state)
         seldom = (
             patience.DEVICE_SURVEY if state.facts.device.algorithm else patience.SURVEY
         ).seconds
         often = SURVEY_EVERY * (queries.sharing(state) if _founds_well(state) else 1.0)
         yield "", seldom if settled else often
+
+
+def _may_be_restored(state: NodeState) -> bool:
+    """Return True on the conductor after a change of the CIB: it may need the migration again."""
+    seen = state.change_seen if cluster_peers.conducts(state) else None
+    return seen is not None and state.moment.passed(seen, _CHANGE_SETTLED)
 
 
 def _founds_well(state: NodeState) -> bool:

@@ -125,6 +125,8 @@ class ClusterSeen(Event):
         causes = {each for each in held - was_held if each[0] in {"standby", "move"}}
         if state.formed and state.move_seen is None and (causes or self._was_moved(state)):
             state = evolve(state, move_seen=state.now)
+        if self.cluster and state.cluster and self.cluster.changed_at != state.cluster.changed_at:
+            state = evolve(state, change_seen=state.now)
         after = evolve(
             state,
             cluster=self.cluster,

@@ -90,6 +90,7 @@ def step_begun(state: NodeState) -> NodeState:
 
 def survey_begun(state: NodeState) -> NodeState:
     """Return the state in which the node is surveyed: later changes are for the next survey."""
+    state = evolve(state, change_seen=None)
     return evolve(state, facts_stale=False, facts_assumed=False, move_seen=None, surveying=True)
 
 

@@ -371,6 +371,7 @@ class NodeState:
     token: Token | None = None
     facts: NodeFacts | None = None
     facts_stale: bool = True  # survey before doing anything
+    change_seen: float | None = None  # of the CIB, since the last survey
     move_seen: float | None = None  # survey for its cause, once that no longer slows it down
     facts_assumed: bool = False  # predicted from the last step; survey before `formed`
     damaged_since: float | None = None  # when a survey first found damaged cluster files
