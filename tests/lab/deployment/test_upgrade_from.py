@@ -2,6 +2,7 @@
 
 import subprocess
 from dataclasses import replace
+from functools import partial
 from xml.etree.ElementTree import XML
 
 import pytest
@@ -124,6 +125,56 @@ def test_web_cluster_of_edition_1_keeps_its_agents_until_its_owner_changes_them(
         assert "edition-outdated" not in doctor(cluster, cluster.dc())
 
 
+def test_cluster_that_names_no_edition_admits_both_releases_and_migrates_its_backup():
+    kind = replace(TRIO, name="upany", spec=in_edition(spec(), 3))
+    with found(kind, package=last_package()) as cluster:
+        lab, (first, second, last) = cluster.lab, cluster.nodes
+        cluster.configure(spec())
+        cluster.kind = replace(kind, spec=spec())
+        cluster.run(first, "muster backup --output /root/backup.tar.gz")
+        mark = cluster.mark()
+        upgrade(cluster, first)
+        cluster.launch()
+        cluster.healthy()
+        upgrade(cluster, second)
+
+        cluster.run(last, f"iconv -t utf-16 -o /root/spec {FILE}; cat /root/spec > {FILE}")
+        cluster.run(last, "pcs property set maintenance-mode=true")
+        install(cluster, last, newest_package(CHECKOUT, lab.suite))
+        assert cluster.run(last, f"cat {FILE}") == spec().strip()
+        cluster.until(lambda: "migration-pending" in cluster.codes(cluster.dc()), "it waits")
+        assert read_values(cluster)[MARK] == "3"
+        cluster.run(last, "pcs property set maintenance-mode=")
+        await_migration(cluster, MARK, mark)
+        assert "990s" in cluster.run(last, f"pcs resource config {SERVICE}")
+        assert_settled(cluster)
+
+        cluster.run(first, "muster restore /root/backup.tar.gz")
+        await_migration(cluster, MARK, mark)
+        assert "990s" in cluster.run(last, f"pcs resource config {SERVICE}")
+        assert_settled(cluster)
+
+        cluster.launch(built=lab.prepare(package=last_package()))
+        cluster.healthy()
+        install(cluster, second, last_package())
+        cluster.healthy()
+        cluster.run(second, "muster plan")
+        assert cluster.disturbances(mark) == []
+        lab.kill(last.instance_id)
+        cluster.until(lambda: cluster.holder() != last, "another node answers", 300)
+        cluster.until(lambda: lab.node(last.instance_id).state == "running", "muster starts it")
+        cluster.healthy()
+
+
+def assert_settled(cluster):
+    """No finding is left, although nobody has planned or applied."""
+    codes = partial(cluster.codes, cluster.dc())
+    cluster.until(
+        lambda: not [x for x in codes() if x.startswith(("migration-", "spec-"))], "settled"
+    )
+    assert_empty_plan(cluster)
+
+
 def in_edition(text, number):
     return text.replace("[cluster]\n", f"[cluster]\nedition = {number}\n")
 
@@ -142,9 +193,14 @@ def upgrade_all_but_one(cluster, holder, fail_over):
     return last
 
 
-def publish(lab):
-    """Upload this checkout's package to a private bucket, and return its URL."""
-    package = newest_package(CHECKOUT, lab.suite)
+def install(cluster, node, package):
+    type_on(cluster.lab, node, DOWNLOAD, URL=publish(cluster.lab, package))
+    type_on(cluster.lab, node, INSTALL)
+    cluster.lab.sync()  # a power cut may follow
+
+
+def publish(lab, package):
+    """Upload a package to a private bucket, and return its URL."""
     script = f"aws s3 mb s3://$BUCKET >&2 || true; {UPLOAD} >&2; {PRESIGN}"
     command = ("sh", "-ec", fill(script, BUCKET="packages", PACKAGE=package.name))
     placed = lab.place_command("bastion", command)
@@ -164,9 +220,7 @@ def upgrade(cluster, node):
         return {cluster.run(node, script) for script in (FILES, f"{STARTED} musterd")}
 
     kept, replaced = read_kept(), read_replaced()
-    type_on(lab, node, DOWNLOAD, URL=publish(lab))
-    type_on(lab, node, INSTALL)
-    lab.sync()  # a power cut follows
+    install(cluster, node, newest_package(CHECKOUT, lab.suite))
     cluster.healthy()
     type_on(lab, node, STATUS)
     assert read_replaced().isdisjoint(replaced)
