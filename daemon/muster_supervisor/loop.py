@@ -5,6 +5,7 @@ from collections.abc import Callable, Sequence
 
 from muster_common import patience
 from muster_common.errors import HelperError
+from muster_common.model import migration
 from muster_supervisor.duties.addresses import AddressWatch
 from muster_supervisor.duties.backups import BackupWatch
 from muster_supervisor.duties.cib_file import CibFileWatch
@@ -109,6 +110,7 @@ class Loop:
         self._observer = Observer(host, self._state)
         self._stack = StackWatch(host, self._state, self._observer.observe)
         self._workers = [Worker(create(host)) for create in duties]
+        host.announcer().group = migration.GROUP
 
     def run(self) -> None:
         """Supervise until the process ends."""

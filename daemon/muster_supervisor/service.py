@@ -12,7 +12,6 @@ import sys
 from muster_common.host import time_scale
 from muster_common.host.paths import Paths
 from muster_common.host.runner import HardenedRunner
-from muster_common.model import migration
 from muster_common.pacemaker import live
 from muster_supervisor import residency
 from muster_supervisor.duties import drill_data
@@ -36,7 +35,6 @@ def main() -> None:
     signal.signal(signal.SIGTERM, lambda *_: None)
     host = Host(Paths(), HardenedRunner())
     loop = Loop(host)  # it loads libraries
-    host.announcer().group = migration.GROUP
     if not residency.lock():
         host.log("cannot lock its memory: a stalled root disk may block the supervisor")
     loop.run()

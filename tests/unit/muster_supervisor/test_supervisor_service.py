@@ -11,6 +11,7 @@ from fake_quorumtool import quorumtool_output
 from muster_common.host import cluster_mark
 from muster_common.host.paths import Paths
 from muster_common.host.runner import RunResult
+from muster_common.model import migration
 from muster_common.model.disks import NodeDisks
 from muster_common.model.supervision import REPORT_FILE
 from muster_common.pacemaker import kill_request
@@ -132,6 +133,10 @@ def node(tmp_path, monkeypatch):
     made.start()
     made.play(10)
     return made
+
+
+def test_it_announces_that_the_cib_may_be_migrated(node):
+    assert any(migration.is_ready(each.group) for each in node.announcers)
 
 
 def test_hung_pacemaker_is_killed(node):
