@@ -164,7 +164,10 @@ def _check(project: contents.Project, *, is_advice: bool) -> "list[Located]":
 def _is_advice(found: "Located", report: "Report") -> bool:
     if found.code == HEALTH_UNRELIABLE.code and report.spec is not None:  # an & may be meant
         commands = (str(each.health) for each in report.spec.resource)
-        return found.why in map(health_commands.find_early_end, commands)
+        return all(
+            {*health_commands.warnings(each)} <= {health_commands.find_early_end(each)}
+            for each in commands
+        )
     return found.code in _ADVICE and found.severity != "error"
 
 
