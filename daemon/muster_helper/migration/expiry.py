@@ -30,14 +30,13 @@ def remove(editor: Editor, spec: Spec) -> None:
         return  # an administrator's timeout still needs the exemptions
     else:
         usual = _compute_default(spec)
+    inheriting = _list_inheriting(editor)
     for resource in spec.resource:
         primitive = editor.primitives.get(resource.id)
         own = _compute_exemption(resource, usual)
-        if primitive is None or own is None or _NAME in resource.meta:
+        if primitive is None or own is None or _NAME in resource.meta or resource.id in inheriting:
             continue
-        if is_duration(cib_reader.pairs(primitive, DEFAULTS).get(_NAME), own) and not _may_inherit(
-            editor, resource.id
-        ):
+        if is_duration(cib_reader.pairs(primitive, DEFAULTS).get(_NAME), own):
             editor.remove(primitive, DEFAULTS, _NAME)
 
 
@@ -72,15 +71,13 @@ def _find_computed(cib: Element, spec: Spec) -> int:
     return next((x for x in (_compute_default(spec), of_cib) if is_duration(live, f"{x}s")), 0)
 
 
-def _may_inherit(editor: Editor, name: str) -> bool:
-    """Return True if a resource would get a timeout from a set with a rule, or from a parent."""
-    parents = (
-        each
-        for each in editor.section("resources").iter()
-        if each.find(f".//primitive[@id='{name}']") is not None
-    )
-    holders = (editor.section("rsc_defaults"), *parents)
-    return any(each.find(f"{DEFAULTS}/nvpair[@name='{_NAME}']") is not None for each in holders)
+def _list_inheriting(editor: Editor) -> set[str]:
+    """Return the resources that would get a timeout from a set with a rule, or from a parent."""
+    pair = f"{DEFAULTS}/nvpair[@name='{_NAME}']"
+    if editor.section("rsc_defaults").find(pair) is not None:
+        return set(editor.primitives)
+    parents = (each for each in editor.section("resources").iter() if each.find(pair) is not None)
+    return {one.get("id", "") for each in parents for one in each.iterfind(".//primitive")}
 
 
 def _compute_default(spec: Spec) -> int:

@@ -162,6 +162,13 @@ def test_computed_failure_timeouts_end_despite_an_edit_that_is_not_applied(tmp_p
     assert timeouts(after("web-2", more=more, tmp_path=tmp_path)).keys() == {"fence-web"}
 
 
+def test_an_exemption_stays_below_a_parent_with_a_timeout():
+    root = read_cib("web-2")
+    configure(root, ["resource", "clone", "blocking"])
+    configure(root, ["resource", "meta", "blocking-clone", "failure-timeout=1h"])
+    assert timeouts(after("web-2", root)).keys() == {"blocking", "fence-web"}
+
+
 @pytest.mark.parametrize("has_rule", [False, True])
 def test_exemptions_stay_while_an_administrators_timeout_needs_them(has_rule):
     root = read_cib("web-2")
