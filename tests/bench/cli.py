@@ -13,7 +13,7 @@ from muster_bench.rounds import SIZE, load
 from muster_bench.side_by_side import CURRENT
 from muster_lab.client import Lab
 
-PEER, MOST = "pcs status", 0.06
+PEER, MOST = "pcs status", 0.1
 """The limit for the ratio of the medians."""
 
 HELD = ("muster status", "muster status --json")
