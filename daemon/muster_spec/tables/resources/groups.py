@@ -244,5 +244,6 @@ def _still_cloned(sides: Sides) -> set[str]:
     pcs rejects a new constraint on them: "web is a clone resource, you should use the clone id".
     """
     wanted, live = sides.derived(_cloned)
-    cloned, groups = live - wanted, _values(sides.live, Part.GROUP)
+    cloned = live - wanted
+    groups = _values(sides.wanted, Part.GROUP) | _values(sides.live, Part.GROUP)
     return cloned | {owner.id for owner, group in groups.items() if group in cloned}

@@ -6,6 +6,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+import generated_specs
 from muster_common.messages.tables.drift import DRIFT_DELETED
 from muster_common.model.config_diff import (
     Comparison,
@@ -444,6 +445,17 @@ def test_manual_clone_is_removed_without_its_resource() -> None:
     other = {**WANTED, Place("resource", "mine", Part.CLONED): "web"}
     [renamed] = plan(other, {**WANTED, clone: "web"}, CREATING, ("resource",)).differences
     assert "`sudo pcs resource unclone web`, then `sudo muster apply`" in renamed.cure
+
+
+def test_new_member_of_a_group_that_is_still_cloned_gets_no_constraint() -> None:
+    web = {"id": "web", "agent": "ocf:heartbeat:Dummy", "group": "g"}
+    name = {"kind": "dns", "name": "www.example.com", "hosted_zone": "Z123", "group": "g"}
+    usual = {"cluster": {"name": "web", "size": 3}, "resource": [web]}
+    before = of_tables(usual | {"group": [{"id": "g", "clone": True}]})
+    after = of_tables(usual | {"address": [name]})
+    made = generated_specs.made
+    found = generated_specs.compared(after, made(before), made(after), "address", "group")
+    assert [each.argv[:2] for each in found.commands] == [("resource", "create")]
 
 
 def test_defaults_are_changed_by_the_command_for_their_own_set() -> None:
