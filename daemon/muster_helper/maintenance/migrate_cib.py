@@ -47,6 +47,8 @@ def migrate(host: Host, params: ConfigureParams) -> Done:
     if cib_reader.version(now.cib) != cib_reader.version(before):
         _wait(MIGRATION_PENDING(why="it has just been changed"))
     push_cib.push(host, *sides)
+    if is_outdated(found.again().cib):
+        _wait(MIGRATION_PENDING(why="another change has undone the migration"))
     host.say("the cluster's configuration is migrated")
     return Done(("the cluster's configuration is migrated",))
 

@@ -14,6 +14,7 @@ from muster_common.host.runner import RunResult
 from muster_common.messages.migration import MIGRATION_PENDING, MIGRATION_WOULD_DISTURB
 from muster_common.model import migration
 from muster_common.pacemaker import cib_reader
+from muster_helper.bootstrap import push_cib
 from muster_helper.maintenance.migrate_cib import migrate
 from muster_helper.migration import configuration
 from muster_spec.plan import read
@@ -151,6 +152,13 @@ def test_it_pushes_nothing_after_a_change_during_its_prediction(tmp_path, event)
         member.migrate()
     assert cib_reader.stored_mark(member.cib) == 5
     assert cib_reader.properties(member.cib).get("transition-delay") != "50ms"
+
+
+def test_success_is_what_the_cluster_shows_afterwards(tmp_path, monkeypatch):
+    member = Member(tmp_path, "database-5")
+    monkeypatch.setattr(push_cib, "push", lambda *_: None)  # as if a restore had undone it at once
+    with failed(MIGRATION_PENDING):
+        member.migrate()
 
 
 def test_an_interrupted_migration_has_changed_nothing_and_completes(tmp_path):
