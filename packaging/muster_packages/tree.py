@@ -36,7 +36,7 @@ BASH_COMPLETION = "/usr/share/bash-completion/completions/muster"
 PACKAGES = (
     "common/muster_api",
     "common/muster_common",
-    "daemon/muster_spec",
+    "common/muster_spec",
     "daemon/muster_agent",
     "daemon/muster_helper",
     "daemon/muster_monitor",

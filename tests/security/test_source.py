@@ -145,7 +145,7 @@ def test_the_linters_own_security_rules_apply_to_all_that_ships() -> None:
         for path, rules in ruff["per-file-ignores"].items()
         if path != "{tests,tools}/**"
     }
-    assert shipped == {"daemon/muster_spec/tables/**": ["ARG002", "D102"]}
+    assert shipped == {"common/muster_spec/tables/**": ["ARG002", "D102"]}
 
 
 @pytest.mark.parametrize(
