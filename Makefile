@@ -299,7 +299,7 @@ lock: venv
 # Writes the schemas, manual pages, completions and reference pages. Commit the result.
 .PHONY: pages
 pages: venv
-	@PYTHONPATH=packaging:common:daemon:client $(BIN)/python -m muster_pages
+	@PYTHONPATH=tools:packaging:common:daemon:client $(BIN)/python -m muster_pages
 
 # Rewrites the commands, plans and exports in tests/recorded. Review the diff.
 .PHONY: recordings
@@ -309,7 +309,7 @@ recordings: venv
 # At a release, records the documented interfaces in tests/released/surface.txt.
 .PHONY: surface
 surface: venv
-	@PYTHONPATH=tests/released:packaging:common:daemon:client $(BIN)/python -m muster_surface \
+	@PYTHONPATH=tests/released:tools:packaging:common:daemon:client $(BIN)/python -m muster_surface \
 	    --write tests/released/surface.txt
 
 # Copies the policies and the image's scripts into the template and the Terraform module. Commit the result.

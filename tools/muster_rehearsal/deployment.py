@@ -16,7 +16,7 @@ from muster_rehearsal import programs
 from muster_rehearsal.ownership import Owner
 from muster_rehearsal.resources import ARCHIVE_PREFIX
 
-MODULE = Path(__file__).resolve().parents[1] / "terraform"
+MODULE = Path(__file__).resolve().parents[2] / "packaging/terraform"
 MUSTER = (sys.executable, "-m", "muster")
 SIZE, PORT, GROUP, SERVICE = 3, 8080, "web", "http"
 DIRECTORY, EFS_DIRECTORY = "/srv/rehearsal", "/srv/rehearsal-efs"
