@@ -15,7 +15,7 @@ def prepare() -> None:
     seconds = ocf.seconds("timeout", 0) - _RESERVE
     try:
         if seconds > 0 and any(_DATABASES.glob("*/promoted")):
-            from muster_agent.postgresql import checkpoint
+            from muster_agent.postgresql.election import checkpoint
             from muster_common.aws import deadline
 
             node, until = ocf.parameter("CRM_meta_on_node"), time.monotonic() + seconds

@@ -14,10 +14,11 @@ from itertools import count
 from pathlib import Path
 from types import SimpleNamespace
 
-from muster_agent.postgresql import configuration, processes, programs, server, storage
+from muster_agent.postgresql import processes, programs, server
 from muster_agent.postgresql.actions import Instance
-from muster_agent.postgresql.archive import Archive, ArchiveError
-from muster_agent.postgresql.catalog import number_segment
+from muster_agent.postgresql.archive.catalog import number_segment
+from muster_agent.postgresql.archive.pgbackrest import Archive, ArchiveError
+from muster_agent.postgresql.directory import storage
 from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.pacemaker import SCORE, Member, Pacemaker, View
 from muster_agent.postgresql.programs import StepError
@@ -26,6 +27,7 @@ from muster_agent.postgresql.restore.copies import BESIDE, INCOMING, RestoredCop
 from muster_agent.postgresql.rules import Position, Record, Voters, format_lsn, parse_lsn
 from muster_agent.postgresql.runtime import Runtime
 from muster_agent.postgresql.server import Server, State
+from muster_agent.postgresql.settings import configuration
 from muster_agent.postgresql.timelines import name_history
 from muster_common.process import Result
 from played_pgbackrest import SIZE, Repository, name

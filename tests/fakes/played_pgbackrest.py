@@ -5,7 +5,7 @@ import os
 import time
 from subprocess import CompletedProcess
 
-from muster_agent.postgresql.archive import Archive
+from muster_agent.postgresql.archive.pgbackrest import Archive
 from muster_agent.postgresql.rules import format_lsn
 from muster_agent.postgresql.timelines import History, name_history
 

@@ -8,20 +8,13 @@ import os
 from contextlib import contextmanager, suppress
 
 from muster_agent import ocf
-from muster_agent.postgresql import (
-    actions,
-    configuration,
-    primary,
-    server,
-    startup,
-    tuning,
-    upkeep,
-    wal_end,
-)
+from muster_agent.postgresql import actions, primary, server, upkeep
 from muster_agent.postgresql.actions import Instance
 from muster_agent.postgresql.pacemaker import NEVER, REPLICA, SCORE, Member, Pacemaker, View
 from muster_agent.postgresql.programs import Job, StepError
+from muster_agent.postgresql.replication import wal_end
 from muster_agent.postgresql.rules import Record, Voters
+from muster_agent.postgresql.settings import configuration, startup, tuning
 from muster_common.errors import AgentError
 from postgresql_servers import PORTS, wait_for
 

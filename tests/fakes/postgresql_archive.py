@@ -4,9 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from muster_agent.postgresql import configuration, primary, programs, startup
-from muster_agent.postgresql.archive import Archive
+from muster_agent.postgresql import primary, programs
+from muster_agent.postgresql.archive.pgbackrest import Archive
 from muster_agent.postgresql.rules import format_lsn, parse_lsn
+from muster_agent.postgresql.settings import configuration, startup
 from postgresql_servers import wait_for
 
 

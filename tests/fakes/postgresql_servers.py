@@ -16,11 +16,13 @@ import pytest
 
 import postgresql_memory
 import postgresql_versions
-from muster_agent.postgresql import configuration, primary, processes, programs, server, storage
+from muster_agent.postgresql import primary, processes, programs, server
+from muster_agent.postgresql.directory import storage
 from muster_agent.postgresql.pacemaker import Member, Pacemaker, View
-from muster_agent.postgresql.rebuild import Rebuild
+from muster_agent.postgresql.replication.rebuild import Rebuild
 from muster_agent.postgresql.rules import Record, Voters
 from muster_agent.postgresql.server import ROLE, Server, system_id
+from muster_agent.postgresql.settings import configuration
 from muster_common.postgresql_options import Options
 
 PORTS = {"a": 5401, "b": 5402, "c": 5403}

@@ -10,21 +10,17 @@ from types import SimpleNamespace
 import pytest
 
 from muster.data.disk import restoring
-from muster_agent.postgresql import (
-    archive_command,
-    configuration,
-    refusal,
-    replaced,
-    startup,
-    storage,
-    timelines,
-)
-from muster_agent.postgresql.archive import Archive
-from muster_agent.postgresql.ownership import Owner
+from muster_agent.postgresql import timelines
+from muster_agent.postgresql.archive import archive_command
+from muster_agent.postgresql.archive.ownership import Owner
+from muster_agent.postgresql.archive.pgbackrest import Archive
+from muster_agent.postgresql.directory import replaced, storage
+from muster_agent.postgresql.election import refusal
 from muster_agent.postgresql.pacemaker import Member, View
 from muster_agent.postgresql.restore import copies, restoration, tail
 from muster_agent.postgresql.rules import Record
 from muster_agent.postgresql.server import Server
+from muster_agent.postgresql.settings import configuration, startup
 from muster_common import postgresql_options
 from muster_common.aws import owner_tags
 from muster_common.pacemaker import attributes

@@ -5,10 +5,13 @@ from dataclasses import replace
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import configuration, election, primary, storage
+from muster_agent.postgresql import primary
+from muster_agent.postgresql.directory import storage
+from muster_agent.postgresql.election import promotion
 from muster_agent.postgresql.jobs import Task
 from muster_agent.postgresql.pacemaker import HOLDING, NEVER, OVERRIDE, REPLICA, UNUSABLE
 from muster_agent.postgresql.rules import Voters
+from muster_agent.postgresql.settings import configuration
 from muster_common.pacemaker.attributes import WAL_END
 from muster_sim.postgresql.node import SimServer, patched
 from muster_sim.postgresql.scripts import (
@@ -239,7 +242,7 @@ def test_candidate_gives_way_to_a_closed_holder_without_waiting_for_the_primary(
     scene.kernel.sleep(8)
     began = scene.kernel.now
     assert scene.act("b", "promote") == ocf.ERR_GENERIC
-    assert scene.kernel.now - began < election._RETURN
+    assert scene.kernel.now - began < promotion._RETURN
     assert scene.act(ahead, "promote") == ocf.SUCCESS
 
 

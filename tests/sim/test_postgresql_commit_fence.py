@@ -5,9 +5,11 @@ from dataclasses import replace
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import configuration, primary, refusal
+from muster_agent.postgresql import primary
+from muster_agent.postgresql.election import refusal
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rules import Voters
+from muster_agent.postgresql.settings import configuration
 from muster_common.model.fence_exchange import Request, digest
 from muster_sim.postgresql import commit_fence
 from muster_sim.postgresql.scene import Scene

@@ -6,12 +6,16 @@ from dataclasses import replace
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import configuration, election, inquiry, prefix, primary, storage, wal
+from muster_agent.postgresql import primary
+from muster_agent.postgresql.directory import storage
+from muster_agent.postgresql.election import inquiry, promotion
 from muster_agent.postgresql.pacemaker import HOLDING, NEVER, OVERRIDE, REPLICA
 from muster_agent.postgresql.programs import StepError
-from muster_agent.postgresql.rebuild import Rebuild
+from muster_agent.postgresql.replication import prefix, wal
+from muster_agent.postgresql.replication.rebuild import Rebuild
 from muster_agent.postgresql.restore import restoration
 from muster_agent.postgresql.rules import Position, Voters
+from muster_agent.postgresql.settings import configuration
 from muster_common.pacemaker.attributes import WAL_END
 from muster_sim.postgresql import faults
 from muster_sim.postgresql.database import DATA, SIZE
@@ -60,7 +64,7 @@ def only_a_new_database_whose_creator_is_gone_needs_no_proof(scene, kind):
     pacemaker, creator = scene["b"].pacemaker, "a" if kind == "new" else "removed"
     record = replace(scene.record, primary=creator, is_new=kind != "removed")
     known = {"b": scene["b"].state().position}
-    assert bool(election.obstacles(pacemaker, pacemaker.read(), record, known)) == (kind != "both")
+    assert bool(promotion.obstacles(pacemaker, pacemaker.read(), record, known)) == (kind != "both")
 
 
 @case()
@@ -71,7 +75,7 @@ def holder_beyond_the_record_does_not_count_without_its_history(scene):
     crash(scene, "a")
     with patched([(wal.Source, "read", refuse)]):
         view = scene["b"].pacemaker.read()
-        assert election.positions(scene["b"], view, replace(scene.record, timeline=1)) == {}
+        assert promotion.positions(scene["b"], view, replace(scene.record, timeline=1)) == {}
 
 
 @case("b", "c", "bc")
@@ -116,7 +120,7 @@ def override_waits_for_a_closed_holder_that_is_about_to_answer(scene):
     assert scene.act("b", "promote") == ocf.SUCCESS
     assert scene.record.generation == generation
     scene.kernel.sleep(1)
-    assert not election.is_forced(scene["b"].pacemaker, scene["b"].pacemaker.read())
+    assert not promotion.is_forced(scene["b"].pacemaker, scene["b"].pacemaker.read())
 
 
 @case()

@@ -3,9 +3,10 @@
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import configuration, primary
+from muster_agent.postgresql import primary
 from muster_agent.postgresql.pacemaker import HOLDING, OVERRIDE
 from muster_agent.postgresql.rules import Voters
+from muster_agent.postgresql.settings import configuration
 from muster_common.pacemaker.attributes import REVISIONS
 from muster_common.records.revision import Entry, Revision
 from muster_common.records.snapshot import Snapshot

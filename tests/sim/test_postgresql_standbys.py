@@ -7,22 +7,17 @@ from types import SimpleNamespace
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import (
-    configuration,
-    primary,
-    record_quorum,
-    startup,
-    storage,
-    trial,
-    tuning,
-    voting,
-)
+from muster_agent.postgresql import primary
+from muster_agent.postgresql.directory import storage
+from muster_agent.postgresql.election import record_quorum
 from muster_agent.postgresql.jobs import Task
 from muster_agent.postgresql.pacemaker import HOLDING, NEVER, REPLICA
 from muster_agent.postgresql.programs import StepError
-from muster_agent.postgresql.rebuild import Rebuild
-from muster_agent.postgresql.rollout import Stage
+from muster_agent.postgresql.replication import voting
+from muster_agent.postgresql.replication.rebuild import Rebuild
 from muster_agent.postgresql.rules import MAX_LAG, Voters
+from muster_agent.postgresql.settings import configuration, startup, trial, tuning
+from muster_agent.postgresql.settings.rollout import Stage
 from muster_agent.postgresql.standby import Standby
 from muster_common.pacemaker.attributes import SETTINGS_STAGE
 from muster_sim.postgresql import faults

@@ -3,10 +3,12 @@
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import configuration, damage, election, replay, startup, storage
+from muster_agent.postgresql.directory import damage, storage
+from muster_agent.postgresql.election import promotion, replay
 from muster_agent.postgresql.jobs import Task
 from muster_agent.postgresql.pacemaker import NEVER, OVERRIDE
 from muster_agent.postgresql.rules import Position, Record, format_lsn
+from muster_agent.postgresql.settings import configuration, startup
 from muster_sim.postgresql import faults
 from muster_sim.postgresql.database import RUN, name_history
 from muster_sim.postgresql.node import patched
@@ -202,7 +204,7 @@ def candidate_does_not_overwrite_a_restore_that_commits_at_the_last_moment(scene
     scene["b"]  # the script would end with the node that it acts as
     scene.a.power_off()
     restored = Record(scene.record.system_id, "ff", "c", floor=Position(9, 1), timeline=9)
-    with patched([(election, "new_generation", commit_restore)]):
+    with patched([(promotion, "new_generation", commit_restore)]):
         assert scene.act("b", "promote") == ocf.ERR_GENERIC
     assert scene.record == restored
 

@@ -30,7 +30,7 @@ def main() -> int:
         import os
 
         gc.disable()  # a failover waits for this process, including its imports and its exit
-        from muster_agent.postgresql import fence_commands
+        from muster_agent.postgresql.election import fence_commands
 
         os._exit(fence_commands.run(sys.argv[1:]))
     if action not in {*_ACTIONS, "validate-all"}:
@@ -54,7 +54,7 @@ def _prepare() -> int:
     from muster_agent.postgresql import prepared
 
     def load() -> None:
-        for name in ("actions", "demotion", "election"):
+        for name in ("actions", "election.demotion", "election.promotion"):
             import_module(f"muster_agent.postgresql.{name}")
         import_module("concurrent.futures.thread")
 
@@ -118,7 +118,7 @@ def usable_options(
         except postgresql_options.OptionError as invalid:
             from pathlib import Path
 
-            from muster_agent.postgresql.startup import Memory
+            from muster_agent.postgresql.settings.startup import Memory
 
             name, first = invalid.option, first or invalid
             directory = values.get("directory") or postgresql_options.default_directory(resource)
@@ -148,8 +148,8 @@ def _preview() -> int:
     """Read a resource's id with its `former` and `wanted` options, and print the result; JSON."""
     import json
 
-    from muster_agent.postgresql.preview import preview
     from muster_agent.postgresql.server import Server
+    from muster_agent.postgresql.settings.preview import preview
 
     request = json.load(sys.stdin)
     resource = request["resource"]

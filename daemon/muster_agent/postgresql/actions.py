@@ -47,7 +47,8 @@ class Instance:
 
     def start(self) -> int:
         """Begin the standby's job. The server follows in the background, however long it takes."""
-        from muster_agent.postgresql import configuration, pacemaker, scores
+        from muster_agent.postgresql import pacemaker, scores
+        from muster_agent.postgresql.settings import configuration
 
         server, cluster = self._server, self._server.pacemaker
         self._require_software()
@@ -72,7 +73,9 @@ class Instance:
         self._stop_jobs()
         server.stop(0 if self._mode.has_failed else self._timeout * 0.7)
         if self._mode is not Mode.STOPPED:
-            from muster_agent.postgresql import inquiry, pacemaker, scores, tuning
+            from muster_agent.postgresql import pacemaker, scores
+            from muster_agent.postgresql.election import inquiry
+            from muster_agent.postgresql.settings import tuning
 
             self._markers.mark_stopped()
             cluster = server.pacemaker
@@ -106,7 +109,8 @@ class Instance:
 
     def promote(self) -> int:
         """Become the primary, if no acknowledged commit is lost by that."""
-        from muster_agent.postgresql import election, pacemaker, scores
+        from muster_agent.postgresql import pacemaker, scores
+        from muster_agent.postgresql.election import promotion
 
         server, cluster = self._server, self._server.pacemaker
         try:
@@ -117,7 +121,7 @@ class Instance:
             while self._is_starting() and self._runtime.pause(0.1, until):
                 pass
             self._stop_jobs()
-            election.promote(server, self._began + self._timeout * 0.9)
+            promotion.promote(server, self._began + self._timeout * 0.9)
         except StepError as refused:
             scores.rate_self(cluster, scores.Fitness.REFUSED)
             problem = messages.NOT_PROMOTED(resource=server.resource, why=refused)
@@ -129,7 +133,7 @@ class Instance:
 
     def demote(self, candidate: str = "") -> int:
         """Shut down, and restart as a standby in the background. A failed server is killed."""
-        from muster_agent.postgresql import demotion
+        from muster_agent.postgresql.election import demotion
 
         server = self._server
 
@@ -162,7 +166,9 @@ class Instance:
         packaging/ocf/postgresql runs this in the background, as `Task.REPOINT`. It begins
         before the promotion, but a standby may stream only from a primary whose record it keeps.
         """
-        from muster_agent.postgresql import configuration, replay, storage
+        from muster_agent.postgresql.directory import storage
+        from muster_agent.postgresql.election import replay
+        from muster_agent.postgresql.settings import configuration
 
         server, former = self._server, None
         self._markers.mark_joining()
@@ -244,7 +250,7 @@ class Instance:
     def _run_periodic(self, task: Task, subject: str, vitals: Vitals) -> None:
         server = self._server
         if task is Task.APPLY_SETTINGS:
-            from muster_agent.postgresql.tuning import Tuning
+            from muster_agent.postgresql.settings.tuning import Tuning
             from muster_common.pacemaker.attributes import OPTIONS_READ
 
             pause = Tuning(server, self._given, self._invalid).run()
@@ -284,7 +290,7 @@ class Instance:
         """Start the job that renews the certificates, if Pacemaker's key may have changed."""
 
         def renew() -> None:
-            from muster_agent.postgresql import authority
+            from muster_agent.postgresql.settings import authority
 
             self._markers.write_stamp(Task.FOLLOW_KEY, key_version, authority.run(self._server))
 
@@ -302,7 +308,9 @@ class Instance:
 
     def _probe(self) -> None:
         """Tell the other nodes what this one holds. A score from before a reboot is void."""
-        from muster_agent.postgresql import pacemaker, refusal, scores, storage
+        from muster_agent.postgresql import pacemaker, scores
+        from muster_agent.postgresql.directory import storage
+        from muster_agent.postgresql.election import refusal
 
         server, cluster = self._server, self._server.pacemaker
         with suppress(StepError, OSError):

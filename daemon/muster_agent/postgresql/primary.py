@@ -5,24 +5,17 @@ import math
 import secrets
 from dataclasses import replace
 
-from muster_agent.postgresql import (
-    application,
-    archiving,
-    configuration,
-    inquiry,
-    record_quorum,
-    refusal,
-    rules,
-    scores,
-    secret,
-    storage,
-    voting,
-)
+from muster_agent.postgresql import rules, scores
+from muster_agent.postgresql.archive import archiving
+from muster_agent.postgresql.directory import storage
+from muster_agent.postgresql.election import inquiry, record_quorum, refusal
 from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.pacemaker import REPLICA, Pacemaker, View, report
 from muster_agent.postgresql.programs import USER, StepError, log
+from muster_agent.postgresql.replication import voting
 from muster_agent.postgresql.rules import Record, Voters
 from muster_agent.postgresql.server import ROLE, Server
+from muster_agent.postgresql.settings import application, configuration, secret
 from muster_common.messages import postgresql as messages
 from muster_common.postgresql_options import secret_name
 

@@ -6,28 +6,10 @@ Each pass reads the cluster and takes one step, so the job can be killed and sta
 from collections.abc import Callable, Collection
 from contextlib import suppress
 
-from muster_agent.postgresql import (
-    configuration,
-    damage,
-    divergence,
-    election,
-    inquiry,
-    prefix,
-    readiness,
-    refusal,
-    replay,
-    rules,
-    scores,
-    secret,
-    startup,
-    storage,
-    strays,
-    tablespaces,
-    timelines,
-    wal,
-    wal_end,
-)
-from muster_agent.postgresql.archive import ArchiveError
+from muster_agent.postgresql import rules, scores, timelines
+from muster_agent.postgresql.archive.pgbackrest import ArchiveError
+from muster_agent.postgresql.directory import damage, storage, tablespaces
+from muster_agent.postgresql.election import inquiry, promotion, readiness, refusal, replay, strays
 from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.pacemaker import (
     HOLDING,
@@ -40,12 +22,14 @@ from muster_agent.postgresql.pacemaker import (
     report,
 )
 from muster_agent.postgresql.programs import NotRunError, StepError, log
-from muster_agent.postgresql.rebuild import Rebuild, progress
+from muster_agent.postgresql.replication import divergence, prefix, wal, wal_end
+from muster_agent.postgresql.replication.rebuild import Rebuild, progress
 from muster_agent.postgresql.restore import restoration
 from muster_agent.postgresql.restore.origination import COPYING, Origination
 from muster_agent.postgresql.rules import Position, Record
 from muster_agent.postgresql.scores import Fitness
 from muster_agent.postgresql.server import Server, State
+from muster_agent.postgresql.settings import configuration, secret, startup
 from muster_common.messages import postgresql as messages
 from muster_common.pacemaker.attributes import WAL_END
 
@@ -228,7 +212,7 @@ class Standby:
         return report(state, messages.STEP_FAILED, self._silence)
 
     def _is_forced(self, view: View) -> bool:
-        return election.is_forced(self._pacemaker, view)
+        return promotion.is_forced(self._pacemaker, view)
 
     # --- with a primary ---
 
@@ -466,7 +450,7 @@ class Standby:
         pacemaker, node = self._pacemaker, self._server.node
         if not view.is_settled():  # a fence is pending
             return self._reported or report("current")
-        queried = election.positions(self._server, view, record)
+        queried = promotion.positions(self._server, view, record)
         if queried is None:  # a promotion has just ended
             return self._reported or report("current")
         if storage.is_diverged(self._server):  # forced; its position compares with no other
@@ -475,12 +459,12 @@ class Standby:
             return report("behind")
         published = inquiry.read_positions(pacemaker, view, record)
         published |= {node: on_disk} if on_disk else {}
-        known = election.combine(self._server, record, queried, published)
-        missing = election.obstacles(pacemaker, view, record, known)
+        known = promotion.combine(self._server, record, queried, published)
+        missing = promotion.obstacles(pacemaker, view, record, known)
         ahead = missing & {*published, *queried} - known.keys()
         if not missing and node in queried:
             source = rules.most_advanced(record, node, queried)
-            if election.is_out_of_reach(self._server, source, queried):
+            if promotion.is_out_of_reach(self._server, source, queried):
                 missing = ahead = {source}
         # A member that does not admit this node may not be admitted by it either.
         is_cut_off = not missing.isdisjoint(view.online) and not self._is_early()

@@ -3,9 +3,11 @@
 import os
 from contextlib import suppress
 
-from muster_agent.postgresql import readiness, replaced, slots
+from muster_agent.postgresql.directory import replaced
+from muster_agent.postgresql.election import readiness
 from muster_agent.postgresql.pacemaker import REPLICA, Pacemaker, View, report
 from muster_agent.postgresql.programs import StepError
+from muster_agent.postgresql.replication import slots
 from muster_agent.postgresql.restore import copies, restoration
 from muster_agent.postgresql.server import Server
 from muster_common.messages import postgresql as messages

@@ -24,7 +24,7 @@ sys.path.insert(0, "/usr/lib/muster/app")
 from pathlib import Path
 from subprocess import run
 from muster_agent.postgresql import archive as module
-from muster_agent.postgresql.archive import Archive, ArchiveError
+from muster_agent.postgresql.archive.pgbackrest import Archive, ArchiveError
 
 url, folder, days, expression = sys.argv[1:]
 data, now = Path(folder, "data"), time.time

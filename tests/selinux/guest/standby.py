@@ -5,8 +5,10 @@ from dataclasses import replace
 
 sys.path.insert(0, "/usr/lib/muster/app")
 
-from muster_agent.postgresql import configuration, pacemaker, rebuild, startup
+from muster_agent.postgresql import pacemaker
+from muster_agent.postgresql.replication import rebuild
 from muster_agent.postgresql.server import Server
+from muster_agent.postgresql.settings import configuration, startup
 from muster_common import postgresql_options
 
 given = {"port": sys.argv[1], "directory": sys.argv[2]}

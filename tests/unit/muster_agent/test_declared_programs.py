@@ -7,7 +7,7 @@ import pytest
 
 import postgresql_versions
 import program_calls
-from muster_agent.postgresql import archive_command
+from muster_agent.postgresql.archive import archive_command
 from muster_common.host.agent_programs import DECLARED, PACEMAKER, Use
 
 ROOT = Path(__file__).parents[3]

@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from muster_agent.postgresql import archive
+from muster_agent.postgresql.archive import pgbackrest
 from muster_common.aws import imds
 
 ENDS_ARCHIVER = 126
@@ -20,7 +20,7 @@ ENDS_ARCHIVER = 126
     ],
 )
 def test_url_is_split(url, expected):
-    assert archive.parse_archive(url) == expected
+    assert pgbackrest.parse_archive(url) == expected
 
 
 @pytest.mark.parametrize(
@@ -29,7 +29,7 @@ def test_url_is_split(url, expected):
 )
 def test_malformed_url_is_refused(url):
     with pytest.raises(ValueError, match=r"\w"):
-        archive.parse_archive(url)
+        pgbackrest.parse_archive(url)
 
 
 class Server:
@@ -38,7 +38,7 @@ class Server:
     def __init__(self, folder):
         self.folder, self.status = folder, folder / "pg_wal/archive_status"
         self.status.mkdir(parents=True)
-        self.archive = archive.Archive(
+        self.archive = pgbackrest.Archive(
             "s3://data/db",
             retention=4,
             config=folder / "a b%p.conf",

@@ -11,7 +11,7 @@ from fake_ec2.model import ACCOUNT
 from fake_ec2.policy import Policy
 from fake_ec2.testing import Aws
 from fake_ec2.views import tag_list
-from muster_agent.postgresql import secret
+from muster_agent.postgresql.settings import secret
 from muster_check import statements
 from muster_common.aws import imds
 

@@ -2,8 +2,9 @@
 
 import pytest
 
-from muster_agent.postgresql import server, startup
+from muster_agent.postgresql import server
 from muster_agent.postgresql.modes import Mode
+from muster_agent.postgresql.settings import startup
 from muster_common import atomic_files
 from muster_common.host.paths import Paths
 from muster_common.postgresql_options import RUN_ROOT, Options

@@ -11,16 +11,18 @@ from dataclasses import replace
 from functools import cached_property, partial
 from pathlib import Path
 
-from muster_agent.postgresql import configuration, selinux, startup, storage, tablespaces, timelines
-from muster_agent.postgresql.archive import Archive, ArchiveError
-from muster_agent.postgresql.catalog import Backup
+from muster_agent.postgresql import selinux, timelines
+from muster_agent.postgresql.archive.catalog import Backup
+from muster_agent.postgresql.archive.pgbackrest import Archive, ArchiveError
+from muster_agent.postgresql.directory import storage, tablespaces
+from muster_agent.postgresql.directory.replaced import format_size
 from muster_agent.postgresql.programs import USER, StepError, as_postgres, log, output
-from muster_agent.postgresql.replaced import format_size
 from muster_agent.postgresql.restore.progress import AbortedError, Progress
 from muster_agent.postgresql.restore.sandbox import Sandbox
 from muster_agent.postgresql.rules import Position, Record, parse_lsn
 from muster_agent.postgresql.runtime import Outcome
 from muster_agent.postgresql.server import ROLE, SOCKETS, Server
+from muster_agent.postgresql.settings import configuration, startup
 from muster_common import atomic_files
 
 INCOMING, BESIDE = "restore", "beside"  # to take the live one's place, or to be read

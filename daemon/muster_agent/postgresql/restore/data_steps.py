@@ -7,8 +7,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from muster_agent.postgresql import configuration
-from muster_agent.postgresql.archive import Archive, ArchiveError
+from muster_agent.postgresql.archive.pgbackrest import Archive, ArchiveError
 from muster_agent.postgresql.jobs import Task
 from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.pacemaker import REPLICA
@@ -30,6 +29,7 @@ from muster_agent.postgresql.restore.progress import Progress
 from muster_agent.postgresql.restore.source import Request, Source, find_history, read_record
 from muster_agent.postgresql.restore.tail import archive_commits, read_unarchived
 from muster_agent.postgresql.server import Server
+from muster_agent.postgresql.settings import configuration
 from muster_common.postgresql_options import COPIES_TOPIC
 from muster_common.replicas.model import TOPIC
 

@@ -9,7 +9,7 @@ from functools import partial
 from pathlib import Path
 
 from muster_agent.postgresql import sessions
-from muster_agent.postgresql.catalog import Backup
+from muster_agent.postgresql.archive.catalog import Backup
 from muster_agent.postgresql.programs import USER, StepError, output
 from muster_agent.postgresql.restore.copies import RestoredCopy
 from muster_agent.postgresql.restore.points import Target

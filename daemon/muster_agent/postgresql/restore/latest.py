@@ -5,8 +5,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
-from muster_agent.postgresql.archive import ArchiveError
-from muster_agent.postgresql.catalog import Catalog
+from muster_agent.postgresql.archive.catalog import Catalog
+from muster_agent.postgresql.archive.pgbackrest import ArchiveError
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.restore.copies import INCOMING, RestoredCopy
 from muster_agent.postgresql.restore.examination import Findings, UnreadableError

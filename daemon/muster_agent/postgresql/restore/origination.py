@@ -5,16 +5,11 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from muster_agent.postgresql import (
-    configuration,
-    election,
-    rules,
-    secret,
-    startup,
-    storage,
-    succession,
-)
-from muster_agent.postgresql.archive import ArchiveError, Contents
+from muster_agent.postgresql import rules
+from muster_agent.postgresql.archive import succession
+from muster_agent.postgresql.archive.pgbackrest import ArchiveError, Contents
+from muster_agent.postgresql.directory import storage
+from muster_agent.postgresql.election import promotion
 from muster_agent.postgresql.pacemaker import (
     HOLDING,
     OVERRIDE,
@@ -23,11 +18,12 @@ from muster_agent.postgresql.pacemaker import (
     report,
 )
 from muster_agent.postgresql.programs import StepError, log
-from muster_agent.postgresql.rebuild import progress
+from muster_agent.postgresql.replication.rebuild import progress
 from muster_agent.postgresql.restore import latest
 from muster_agent.postgresql.restore.examination import DefectError
 from muster_agent.postgresql.rules import Origin, Position, Record, Voters
 from muster_agent.postgresql.server import Server, system_id
+from muster_agent.postgresql.settings import configuration, secret, startup
 from muster_common.messages import postgresql as messages
 from muster_common.messages.message import Message
 from muster_common.postgresql_options import secret_name
@@ -48,7 +44,7 @@ class Origination:
     def step(self, view: View) -> str:
         """Import, restore or create the database, if none is recorded or no member has it."""
         server, record = self._server, view.record
-        is_forced = election.is_forced(self._pacemaker, view)
+        is_forced = promotion.is_forced(self._pacemaker, view)
         held = {name: self._pacemaker.attribute(view, name, HOLDING) for name in view.members}
         origin = rules.origin(record, server.node, held)
         if origin is Origin.HELD:
@@ -77,7 +73,7 @@ class Origination:
             names = tuple(sorted(name for name, each in held.items() if each == own))
             contents = self._archived()
             is_archived = contents is not None and contents.system_id == own
-            record = Record(own, election.new_generation(self._server), voters=Voters(names))
+            record = Record(own, promotion.new_generation(self._server), voters=Voters(names))
             record = _continue_archive(record, contents if is_archived else None)
             self._inherit(view, contents if is_archived else None)
             self._pacemaker.claim(record, None)
@@ -136,7 +132,7 @@ class Origination:
 
     def _draft(self, data: Path) -> Record:
         server = self._server
-        return Record(system_id(data), election.new_generation(server), server.node, is_new=True)
+        return Record(system_id(data), promotion.new_generation(server), server.node, is_new=True)
 
     def _claim(
         self, view: View, record: Record, install: Callable[[Record], None], *, is_forced: bool

@@ -4,7 +4,7 @@ import math
 import time
 from dataclasses import dataclass
 
-from muster_agent.postgresql.catalog import Backup, Catalog
+from muster_agent.postgresql.archive.catalog import Backup, Catalog
 from muster_agent.postgresql.timelines import History
 
 

@@ -5,8 +5,8 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import lru_cache, partial
 
-from muster_agent.postgresql.archive import ArchiveError
-from muster_agent.postgresql.catalog import Backup, Catalog, number_segment
+from muster_agent.postgresql.archive.catalog import Backup, Catalog, number_segment
+from muster_agent.postgresql.archive.pgbackrest import ArchiveError
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.restore import examination, points, recovery, search
 from muster_agent.postgresql.restore.copies import RestoredCopy

@@ -7,8 +7,9 @@ from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
 
-from muster_agent.postgresql import tablespaces, timelines
-from muster_agent.postgresql.catalog import Backup, number_segment
+from muster_agent.postgresql import timelines
+from muster_agent.postgresql.archive.catalog import Backup, number_segment
+from muster_agent.postgresql.directory import tablespaces
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.restore.copies import RestoredCopy
 from muster_agent.postgresql.restore.progress import Progress

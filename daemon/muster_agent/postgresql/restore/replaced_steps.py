@@ -4,9 +4,9 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from muster_agent.postgresql import replaced
-from muster_agent.postgresql.archive import ArchiveError
-from muster_agent.postgresql.catalog import Catalog
+from muster_agent.postgresql.archive.catalog import Catalog
+from muster_agent.postgresql.archive.pgbackrest import ArchiveError
+from muster_agent.postgresql.directory import replaced
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.restore import points
 from muster_agent.postgresql.restore.copies import INCOMING, RestoredCopy

@@ -9,14 +9,9 @@ import json
 from contextlib import suppress
 from dataclasses import replace
 
-from muster_agent.postgresql import (
-    configuration,
-    demotion,
-    election,
-    startup,
-    storage,
-)
-from muster_agent.postgresql.archive import ArchiveError
+from muster_agent.postgresql.archive.pgbackrest import ArchiveError
+from muster_agent.postgresql.directory import storage
+from muster_agent.postgresql.election import demotion, promotion
 from muster_agent.postgresql.jobs import Task
 from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.pacemaker import NEVER, PRIMARY, SCORE, View
@@ -25,6 +20,7 @@ from muster_agent.postgresql.restore import tail
 from muster_agent.postgresql.restore.copies import EXPECTED, INCOMING, NAMES, RestoredCopy
 from muster_agent.postgresql.rules import Record
 from muster_agent.postgresql.server import Server, system_id
+from muster_agent.postgresql.settings import configuration, startup
 from muster_agent.postgresql.timelines import Replacement
 from muster_common import atomic_files
 from muster_common.postgresql_options import COPIES_TOPIC
@@ -57,7 +53,7 @@ def store_plan(
     """Declare the copy complete, and return its record. `former` is from before it was built."""
     copy = RestoredCopy(server, INCOMING)
     end = copy.read_end()
-    generation = election.new_generation(server)
+    generation = promotion.new_generation(server)
     record = Record(system_id(copy.server.data), generation, server.node, floor=end)
     record = replace(record, timeline=end.timeline)
     plan = {"former": former.dumps(), "record": record.dumps(), "had_primary": had_primary}
@@ -108,7 +104,7 @@ def switch_without_primary(server: Server) -> None:
     view, record = _require_unchanged(server, plan)
     if plan.had_primary:  # only a primary can archive the last commits, which `undo` was to have
         raise StepError("the primary has stopped meanwhile")
-    if find_primary(server, view) or election.positions(server, view, record) is None:
+    if find_primary(server, view) or promotion.positions(server, view, record) is None:
         raise StepError("a node has become the primary meanwhile")
     try:
         _commit(server, plan)

@@ -5,9 +5,9 @@ import shlex
 from collections.abc import Mapping
 from pathlib import Path
 
+from muster_agent.postgresql.directory.replaced import format_size
 from muster_agent.postgresql.pacemaker import REPLICA
 from muster_agent.postgresql.programs import StepError
-from muster_agent.postgresql.replaced import format_size
 from muster_agent.postgresql.restore.copies import measure_reserve
 from muster_agent.postgresql.restore.examination import Findings
 from muster_agent.postgresql.server import Server

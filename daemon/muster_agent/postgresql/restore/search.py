@@ -7,8 +7,13 @@ whatever that transaction does at once, such as DROP DATABASE.
 from contextlib import suppress
 from dataclasses import dataclass
 
-from muster_agent.postgresql.archive import ArchiveError
-from muster_agent.postgresql.wal_records import Boundary, InvalidWalError, Load, read_boundaries
+from muster_agent.postgresql.archive.pgbackrest import ArchiveError
+from muster_agent.postgresql.replication.wal_records import (
+    Boundary,
+    InvalidWalError,
+    Load,
+    read_boundaries,
+)
 
 
 @dataclass

@@ -3,8 +3,9 @@
 from contextlib import suppress
 from dataclasses import dataclass
 
-from muster_agent.postgresql import configuration, storage, timelines
-from muster_agent.postgresql.catalog import Catalog
+from muster_agent.postgresql import timelines
+from muster_agent.postgresql.archive.catalog import Catalog
+from muster_agent.postgresql.directory import storage
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.restore import points, restoration, tail
 from muster_agent.postgresql.restore.copies import RestoredCopy
@@ -14,6 +15,7 @@ from muster_agent.postgresql.restore.preparation import Preparation
 from muster_agent.postgresql.restore.progress import Progress
 from muster_agent.postgresql.rules import Record
 from muster_agent.postgresql.server import Server
+from muster_agent.postgresql.settings import configuration
 from muster_agent.postgresql.timelines import History
 
 

@@ -4,14 +4,14 @@ import re
 from contextlib import suppress
 from dataclasses import dataclass
 
-from muster_agent.postgresql.catalog import Catalog
+from muster_agent.postgresql.archive.catalog import Catalog
 from muster_agent.postgresql.programs import StepError
+from muster_agent.postgresql.replication.wal_records import InvalidWalError, read_boundaries
 from muster_agent.postgresql.restore.copies import read_segment
 from muster_agent.postgresql.restore.progress import Progress
 from muster_agent.postgresql.rules import Position, Record
 from muster_agent.postgresql.server import Server
 from muster_agent.postgresql.timelines import History, name_history, parse_timeline
-from muster_agent.postgresql.wal_records import InvalidWalError, read_boundaries
 
 _NOTE = "# muster: the replaced WAL ends with {}\n"
 _CLOSE_SEGMENT = "SELECT txid_current(); SELECT pg_walfile_name(pg_switch_wal())"

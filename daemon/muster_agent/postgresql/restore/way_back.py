@@ -3,8 +3,8 @@
 from contextlib import suppress
 from functools import partial
 
-from muster_agent.postgresql.archive import Archive, ArchiveError
-from muster_agent.postgresql.catalog import Backup, Catalog, number_segment
+from muster_agent.postgresql.archive.catalog import Backup, Catalog, number_segment
+from muster_agent.postgresql.archive.pgbackrest import Archive, ArchiveError
 from muster_agent.postgresql.restore.preparation import Preparation
 from muster_agent.postgresql.rules import Position
 from muster_agent.postgresql.timelines import History

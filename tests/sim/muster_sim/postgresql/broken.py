@@ -2,8 +2,10 @@
 
 from dataclasses import dataclass, replace
 
-from muster_agent.postgresql import election, prefix, rebuild, refusal, rules
+from muster_agent.postgresql import rules
+from muster_agent.postgresql.election import promotion, refusal
 from muster_agent.postgresql.pacemaker import HOLDING, REPLICA
+from muster_agent.postgresql.replication import prefix, rebuild
 from muster_agent.postgresql.server import Server
 from muster_common.records.snapshot import Snapshot
 from muster_sim.postgresql import cluster, life, records, world
@@ -102,7 +104,7 @@ DEFECTS = (
         world.LOST_COMMIT,
         (
             (
-                election,
+                promotion,
                 "obstacles",
                 lambda cluster, _view, _record, known: {cluster.node} - {*known},
             ),

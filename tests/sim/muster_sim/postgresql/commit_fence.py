@@ -2,7 +2,7 @@
 
 from functools import partial
 
-from muster_agent.postgresql import refusal
+from muster_agent.postgresql.election import refusal
 from muster_agent.postgresql.programs import StepError
 from muster_common.model.fence_exchange import Request, digest
 from muster_sim.postgresql.kernel import Group

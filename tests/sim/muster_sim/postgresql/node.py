@@ -12,24 +12,13 @@ from unittest.mock import patch
 
 from greenlet import getcurrent
 
-from muster_agent.postgresql import (
-    actions,
-    configuration,
-    prefix,
-    processes,
-    programs,
-    replaced,
-    selinux,
-    server,
-    startup,
-    storage,
-    tuning,
-    upkeep,
-    wal_end,
-)
+from muster_agent.postgresql import actions, processes, programs, selinux, server, upkeep
+from muster_agent.postgresql.directory import replaced, storage
 from muster_agent.postgresql.programs import StepError
+from muster_agent.postgresql.replication import prefix, wal_end
 from muster_agent.postgresql.rules import Position
 from muster_agent.postgresql.runtime import Runtime
+from muster_agent.postgresql.settings import configuration, startup, tuning
 from muster_common import atomic_files
 from muster_common.errors import AgentError
 from muster_common.postgresql_options import NO_SECRET, Options

@@ -5,7 +5,8 @@ from types import SimpleNamespace
 
 from greenlet import getcurrent
 
-from muster_agent.postgresql import demotion, election, storage
+from muster_agent.postgresql.directory import storage
+from muster_agent.postgresql.election import demotion, promotion
 from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.restore import restoration
@@ -48,7 +49,7 @@ def _prepare(node, server, former):
     node.files.put(_DATA, node.files.get("/volume"))
     data.store(node.files, _DATA)
     node.files.put(name_history(timeline, _DATA), f"1\t{format_lsn(1)}\trestored\n".encode())
-    generation = election.new_generation(server)
+    generation = promotion.new_generation(server)
     record = Record(former.system_id, generation, node.name, floor=data.end, timeline=timeline)
     copy = SimpleNamespace(
         server=SimpleNamespace(data=at(_DATA)),

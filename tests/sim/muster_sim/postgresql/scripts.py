@@ -3,8 +3,8 @@
 import inspect
 from dataclasses import replace
 
-from muster_agent.postgresql import configuration
-from muster_agent.postgresql.rebuild import Rebuild
+from muster_agent.postgresql.replication.rebuild import Rebuild
+from muster_agent.postgresql.settings import configuration
 from muster_agent.postgresql.standby import Standby
 from muster_sim.postgresql import faults
 from muster_sim.postgresql.database import SIZE

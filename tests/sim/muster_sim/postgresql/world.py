@@ -4,7 +4,7 @@ import random
 from collections import Counter
 from itertools import count
 
-from muster_agent.postgresql.storage import REWINDING
+from muster_agent.postgresql.directory.storage import REWINDING
 from muster_sim.postgresql.cluster import SimCluster
 from muster_sim.postgresql.database import DIRECTORY, SEGMENT, SIZE, Entry
 from muster_sim.postgresql.kernel import Kernel, ViolationError

@@ -10,7 +10,9 @@ import newer_pgbackrest
 import postgresql_agents
 import postgresql_archive
 import postgresql_servers
-from muster_agent.postgresql import ownership, processes, programs, server, storage
+from muster_agent.postgresql import processes, programs, server
+from muster_agent.postgresql.archive import ownership
+from muster_agent.postgresql.directory import storage
 from muster_common.postgresql_options import Options
 from played_database import PlayedDatabase
 from postgresql_restores import Operator

@@ -4,7 +4,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from muster_agent.postgresql.rebuild import Rebuild
+from muster_agent.postgresql.replication.rebuild import Rebuild
 from muster_agent.postgresql.server import ROLE, Server
 from muster_common.replicas.model import Report
 from musterd.status import replicas

@@ -3,7 +3,7 @@
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import archive_command
+from muster_agent.postgresql.archive import archive_command
 from postgresql_servers import wait_for
 
 

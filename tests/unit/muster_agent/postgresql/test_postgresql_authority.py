@@ -7,11 +7,12 @@ from contextlib import suppress
 
 import pytest
 
-from muster_agent.postgresql import authority, configuration, programs, server
+from muster_agent.postgresql import programs, server
 from muster_agent.postgresql.actions import Instance
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rules import Voters
 from muster_agent.postgresql.server import Server
+from muster_agent.postgresql.settings import authority, configuration
 from postgresql_servers import PORTS, wait_for
 
 CONNINFO = Server.conninfo

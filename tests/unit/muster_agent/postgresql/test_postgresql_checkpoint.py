@@ -7,7 +7,7 @@ from xml.etree.ElementTree import XML
 import pytest
 
 from muster_agent import handover
-from muster_agent.postgresql import checkpoint
+from muster_agent.postgresql.election import checkpoint
 from muster_common.pacemaker import live
 
 CIB = """<cib have-quorum="{quorum}"><configuration><resources>

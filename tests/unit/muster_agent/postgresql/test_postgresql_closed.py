@@ -3,7 +3,9 @@
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import election, rules, standby, storage
+from muster_agent.postgresql import rules, standby
+from muster_agent.postgresql.directory import storage
+from muster_agent.postgresql.election import promotion
 from muster_agent.postgresql.pacemaker import OVERRIDE, REPLICA, SCORE, Pacemaker
 from muster_agent.postgresql.programs import Job
 from muster_agent.postgresql.rules import Position
@@ -83,7 +85,7 @@ def test_closed_standby_that_lacks_a_commit_is_refused(agents, monkeypatch):
     agents.crash(a, b, c)
     agents.boot(b, c)
     await_positions(agents, b, c)
-    monkeypatch.setattr(election, "_PATIENCE", 0)
+    monkeypatch.setattr(promotion, "_PATIENCE", 0)
     assert agents.act(b, "promote") == ocf.ERR_GENERIC
     assert agents.record.primary == "a"
     restart(agents, b)
@@ -137,7 +139,7 @@ def test_closed_standby_votes_and_its_commits_survive_a_failover(agents, monkeyp
     agents.disconnect(b)
     agents.commit(a, 1)
     agents.crash(a)
-    monkeypatch.setattr(election, "_PATIENCE", 0)
+    monkeypatch.setattr(promotion, "_PATIENCE", 0)
     assert agents.act(b, "promote") == ocf.ERR_GENERIC
     assert_takes_over(agents, c, (b,), [1])
 
@@ -166,8 +168,8 @@ def test_peer_that_answers_no_question_is_unheard(agents, monkeypatch, left_over
         agents.boot(c)
     wait_for(lambda: c.is_closed)
     Pacemaker("c", "c").publish(WAL_END, left_over.format(agents.record.system_id) or None)
-    monkeypatch.setattr(election, "_PATIENCE", 1)
-    monkeypatch.setattr(election, "_INQUIRY", 2)
+    monkeypatch.setattr(promotion, "_PATIENCE", 1)
+    monkeypatch.setattr(promotion, "_INQUIRY", 2)
     assert agents.act(b, "promote") == ocf.ERR_GENERIC
     assert not b.state().is_primary
 
@@ -207,7 +209,7 @@ def test_inconsistent_standby_tells_no_position(agents, monkeypatch):
     agents.monitor_until(lambda: agents.code(b) == messages.AWAITS_WAL.code, b)
     assert not agents.attribute(b, WAL_END)
     Pacemaker("b", "b").publish(OVERRIDE, "true")
-    monkeypatch.setattr(election, "_INQUIRY", 1)
+    monkeypatch.setattr(promotion, "_INQUIRY", 1)
     assert agents.act(b, "promote") == ocf.ERR_GENERIC
     assert agents.record.primary == "a"
 

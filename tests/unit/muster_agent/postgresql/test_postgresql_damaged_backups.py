@@ -4,8 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from muster_agent.postgresql import archive, archiving, configuration, standby
+from muster_agent.postgresql import standby
+from muster_agent.postgresql.archive import archiving, pgbackrest
 from muster_agent.postgresql.pacemaker import OVERRIDE, REPLICA
+from muster_agent.postgresql.settings import configuration
 from muster_agent.postgresql.timelines import History, name_history
 from muster_common.messages import postgresql as messages
 from muster_common.postgresql_options import BACKUP_TOPIC, DAMAGE_TOPIC
@@ -112,7 +114,7 @@ def test_good_backup_and_its_wal_outlast_damaged_ones_and_restore_a_total_loss(a
     agents.commit(a, 1)
     damage_page(a, "public.t")
     with monkeypatch.context() as patch:
-        patch.setattr(archive, "_DAY", 0)  # each check takes a full backup
+        patch.setattr(pgbackrest, "_DAY", 0)  # each check takes a full backup
         for _ in range(2):
             own.maintain()
             assert good in own.read_catalog().backups
@@ -126,7 +128,7 @@ def test_good_backup_expires_the_older_ones_with_their_wal(agents, repository, m
     a = agents.a
     own = configuration.archive(replace(a, options=replace(a.options, archive_retention=1)))
     first = min(repository.glob("archive/**/*.zst"))
-    monkeypatch.setattr(archive, "_DAY", 0)
+    monkeypatch.setattr(pgbackrest, "_DAY", 0)
     a.query("CREATE TABLE public.bad AS SELECT 1")
     damage_page(a, "public.bad")
     own.maintain()

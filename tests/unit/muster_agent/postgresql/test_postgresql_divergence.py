@@ -3,9 +3,12 @@
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import election, primary, rebuild, standby, storage
+from muster_agent.postgresql import primary, standby
+from muster_agent.postgresql.directory import storage
+from muster_agent.postgresql.election import promotion
 from muster_agent.postgresql.pacemaker import OVERRIDE, UNUSABLE, Pacemaker
 from muster_agent.postgresql.programs import StepError
+from muster_agent.postgresql.replication import rebuild
 from muster_agent.postgresql.server import Server
 from muster_common.messages import postgresql as messages
 from postgresql_servers import wait_for
@@ -35,7 +38,7 @@ def clash(agents, monkeypatch):
     c.query(FILL, timeout=60)
     assert "b" in agents.record.voters.names
     monkeypatch.setattr(standby, "_BRISK", 0)
-    monkeypatch.setattr(election, "_PATIENCE", 0)
+    monkeypatch.setattr(promotion, "_PATIENCE", 0)
     return agents
 
 

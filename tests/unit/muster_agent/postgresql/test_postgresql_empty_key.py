@@ -4,7 +4,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from muster_agent.postgresql import authority, configuration
+from muster_agent.postgresql.settings import authority, configuration
 
 
 @pytest.mark.parametrize(("key", "is_kept"), [("", True), ("\n", True), ("new", False)])

@@ -9,7 +9,7 @@ from datetime import UTC, datetime
 import pytest
 
 import newer_pgbackrest
-from muster_agent.postgresql.archive import Archive
+from muster_agent.postgresql.archive.pgbackrest import Archive
 from muster_agent.postgresql.pacemaker import SCORE
 from muster_api.constants import Exit
 from postgresql_archive import add_archive, await_archive, damage_page, elect

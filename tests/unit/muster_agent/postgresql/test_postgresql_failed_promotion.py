@@ -6,10 +6,11 @@ import signal
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import configuration, demotion, election
+from muster_agent.postgresql.election import demotion, promotion
 from muster_agent.postgresql.pacemaker import OVERRIDE, Pacemaker
 from muster_agent.postgresql.rules import Record
 from muster_agent.postgresql.server import Server
+from muster_agent.postgresql.settings import configuration
 from postgresql_servers import wait_for
 
 pytestmark = pytest.mark.long
@@ -41,7 +42,7 @@ def test_standbys_follow_without_a_copy_after_their_promotions_have_failed(agent
 
 def test_after_a_forced_promotion_only_the_node_with_other_wal_copies(agents, monkeypatch):
     a, b, c = agents.a, agents.b, agents.c
-    monkeypatch.setattr(election, "_PATIENCE", 0)
+    monkeypatch.setattr(promotion, "_PATIENCE", 0)
     agents.crash(c)
     agents.commit(a, 1)
     agents.disconnect(b)
@@ -57,7 +58,7 @@ def test_after_a_forced_promotion_only_the_node_with_other_wal_copies(agents, mo
 
 def test_standby_with_the_history_of_a_lost_restore_can_be_forced(agents, monkeypatch):
     a, b = agents.a, agents.b
-    monkeypatch.setattr(election, "_PATIENCE", 0)
+    monkeypatch.setattr(promotion, "_PATIENCE", 0)
     agents.crash(agents.c)
     agents.commit(a, 1)
     agents.crash(a, b)

@@ -6,8 +6,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from muster_agent.postgresql import processes, startup, trial
+from muster_agent.postgresql import processes
 from muster_agent.postgresql.programs import StepError
+from muster_agent.postgresql.settings import startup, trial
 
 
 @pytest.fixture

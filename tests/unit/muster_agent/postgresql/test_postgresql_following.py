@@ -5,11 +5,14 @@ from dataclasses import replace
 
 import pytest
 
-from muster_agent.postgresql import configuration, prefix, replaced, standby, storage, wal_end
+from muster_agent.postgresql import standby
+from muster_agent.postgresql.directory import replaced, storage
 from muster_agent.postgresql.pacemaker import NEVER, OVERRIDE, SCORE
 from muster_agent.postgresql.programs import StepError
+from muster_agent.postgresql.replication import prefix, wal_end
 from muster_agent.postgresql.rules import Position, Voters
 from muster_agent.postgresql.server import State
+from muster_agent.postgresql.settings import configuration
 from muster_agent.postgresql.standby import Standby
 from muster_agent.postgresql.timelines import name_history
 from muster_common.pacemaker.attributes import WAL_END

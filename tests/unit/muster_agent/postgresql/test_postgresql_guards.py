@@ -5,14 +5,16 @@ import signal
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import configuration, election, processes
+from muster_agent.postgresql import processes
+from muster_agent.postgresql.election import promotion
 from muster_agent.postgresql.pacemaker import NEVER, REPLICA, SCORE
+from muster_agent.postgresql.settings import configuration
 from postgresql_servers import wait_for
 
 
 @pytest.fixture(autouse=True)
 def impatient(monkeypatch):
-    monkeypatch.setattr(election, "_PATIENCE", 0)
+    monkeypatch.setattr(promotion, "_PATIENCE", 0)
 
 
 def assert_refused(agents, member):

@@ -2,8 +2,8 @@
 
 import pytest
 
-from muster_agent.postgresql import storage, tablespaces
-from muster_agent.postgresql.catalog import Backup
+from muster_agent.postgresql.archive.catalog import Backup
+from muster_agent.postgresql.directory import storage, tablespaces
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.restore import data_steps, restoration
 from muster_agent.postgresql.restore.copies import INCOMING, RestoredCopy

@@ -8,18 +8,12 @@ from types import SimpleNamespace
 
 import pytest
 
-from muster_agent.postgresql import (
-    configuration,
-    preview,
-    programs,
-    selinux,
-    startup,
-    storage,
-    trial,
-)
+from muster_agent.postgresql import programs, selinux
+from muster_agent.postgresql.directory import storage
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.restore.copies import BESIDE, RestoredCopy
 from muster_agent.postgresql.server import Server
+from muster_agent.postgresql.settings import configuration, preview, startup, trial
 from muster_common.process import Result
 
 

@@ -5,7 +5,9 @@ import time
 import pytest
 
 import journalctl_versions
-from muster_agent.postgresql import damage, programs, startup
+from muster_agent.postgresql import programs
+from muster_agent.postgresql.directory import damage
+from muster_agent.postgresql.settings import startup
 from muster_common.process import Result
 
 ERROR, OUTDATED = "could not locate a valid checkpoint record", "FATAL:  invalid page in block 1"

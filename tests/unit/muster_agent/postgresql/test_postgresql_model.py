@@ -8,19 +8,13 @@ from contextlib import suppress
 
 import pytest
 
-from muster_agent.postgresql import (
-    configuration,
-    prefix,
-    processes,
-    replay,
-    rules,
-    storage,
-    strays,
-    wal,
-    wal_end,
-)
+from muster_agent.postgresql import processes, rules
+from muster_agent.postgresql.directory import storage
+from muster_agent.postgresql.election import replay, strays
 from muster_agent.postgresql.programs import StepError
+from muster_agent.postgresql.replication import prefix, wal, wal_end
 from muster_agent.postgresql.rules import Position
+from muster_agent.postgresql.settings import configuration
 from muster_sim.postgresql import faults
 from muster_sim.postgresql.database import DATA, RUN, Entry
 from muster_sim.postgresql.scene import Scene

@@ -9,10 +9,12 @@ from xml.etree import ElementTree
 import pytest
 
 from muster_agent.ec2 import Ec2Error
-from muster_agent.postgresql import archiving, configuration, ownership, pacemaker, succession
-from muster_agent.postgresql.archive import Archive, ForeignArchiveError
-from muster_agent.postgresql.ownership import Owner
+from muster_agent.postgresql import pacemaker
+from muster_agent.postgresql.archive import archiving, ownership, succession
+from muster_agent.postgresql.archive.ownership import Owner
+from muster_agent.postgresql.archive.pgbackrest import Archive, ForeignArchiveError
 from muster_agent.postgresql.pacemaker import HOLDING, REPLICA
+from muster_agent.postgresql.settings import configuration
 from muster_agent.postgresql.standby import Standby
 from muster_agent.postgresql.timelines import History, name_history
 from muster_common.aws import aws_errors

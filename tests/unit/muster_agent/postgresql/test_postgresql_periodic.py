@@ -6,10 +6,12 @@ from dataclasses import replace
 
 import pytest
 
-from muster_agent.postgresql import primary, secret, slots, upkeep
+from muster_agent.postgresql import primary, upkeep
 from muster_agent.postgresql.pacemaker import REPLICA
+from muster_agent.postgresql.replication import slots
 from muster_agent.postgresql.rules import Position
 from muster_agent.postgresql.server import State
+from muster_agent.postgresql.settings import secret
 from muster_agent.postgresql.timelines import name_history
 from muster_common.messages import postgresql as messages
 from played_pgbackrest import fork

@@ -6,11 +6,12 @@ from dataclasses import dataclass, field, replace
 import pytest
 
 from muster_agent import cluster
-from muster_agent.postgresql import application, configuration, primary, secret
+from muster_agent.postgresql import primary
 from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.pacemaker import Member, Pacemaker, View
 from muster_agent.postgresql.rules import Position, Record, Standby, Voters
 from muster_agent.postgresql.server import Server, State
+from muster_agent.postgresql.settings import application, configuration, secret
 
 BOTH, ONE, ALONE = Voters.of("bc"), Voters.of("b"), Voters((), 0)
 END = Position(2, 900)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from muster_agent.postgresql import readiness
+from muster_agent.postgresql.election import readiness
 from muster_agent.postgresql.pacemaker import Member, Pacemaker, View
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rules import Record, Voters

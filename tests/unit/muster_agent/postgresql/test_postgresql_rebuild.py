@@ -7,22 +7,16 @@ from types import SimpleNamespace
 
 import pytest
 
-from muster_agent.postgresql import (
-    configuration,
-    damage,
-    rebuild,
-    replaced,
-    standby,
-    startup,
-    storage,
-    tablespaces,
-)
+from muster_agent.postgresql import standby
 from muster_agent.postgresql.actions import Instance
+from muster_agent.postgresql.directory import damage, replaced, storage, tablespaces
 from muster_agent.postgresql.pacemaker import HOLDING, REPLICA, Pacemaker
 from muster_agent.postgresql.programs import StepError
-from muster_agent.postgresql.rebuild import Rebuild
+from muster_agent.postgresql.replication import rebuild
+from muster_agent.postgresql.replication.rebuild import Rebuild
 from muster_agent.postgresql.rules import Position, Record, Voters
 from muster_agent.postgresql.server import State
+from muster_agent.postgresql.settings import configuration, startup
 from muster_agent.postgresql.standby import Standby
 from muster_common.messages import postgresql as messages
 from postgresql_servers import wait_for

@@ -9,10 +9,13 @@ from unittest.mock import MagicMock
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import archiving, configuration, primary, processes, refusal
-from muster_agent.postgresql.archive import Archive
+from muster_agent.postgresql import primary, processes
+from muster_agent.postgresql.archive import archiving
+from muster_agent.postgresql.archive.pgbackrest import Archive
+from muster_agent.postgresql.election import refusal
 from muster_agent.postgresql.pacemaker import Pacemaker, View
 from muster_agent.postgresql.programs import StepError
+from muster_agent.postgresql.settings import configuration
 from muster_common.model.fence_exchange import Request, digest
 from postgresql_servers import wait_for
 

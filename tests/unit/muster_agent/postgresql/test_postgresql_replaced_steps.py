@@ -4,7 +4,7 @@ import subprocess
 
 import pytest
 
-from muster_agent.postgresql import replaced
+from muster_agent.postgresql.directory import replaced
 from muster_agent.postgresql.timelines import Replacement
 from played_database import set_control, write_database
 from played_pgbackrest import fork, name

@@ -5,8 +5,8 @@ import shutil
 
 import pytest
 
-from muster_agent.postgresql import replaced, storage
-from muster_agent.postgresql.rebuild import Rebuild
+from muster_agent.postgresql.directory import replaced, storage
+from muster_agent.postgresql.replication.rebuild import Rebuild
 from muster_agent.postgresql.rules import Position, Voters
 from muster_agent.postgresql.server import State
 from muster_agent.postgresql.timelines import name_history

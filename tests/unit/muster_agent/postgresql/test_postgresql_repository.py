@@ -6,9 +6,9 @@ from subprocess import CompletedProcess
 
 import pytest
 
-from muster_agent.postgresql import configuration
-from muster_agent.postgresql.archive import ArchiveError, Contents
+from muster_agent.postgresql.archive.pgbackrest import ArchiveError, Contents
 from muster_agent.postgresql.rules import Position
+from muster_agent.postgresql.settings import configuration
 from muster_agent.postgresql.timelines import History, Replacement, name_history
 from played_pgbackrest import SIZE, Repository, fork, name
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from muster_agent.postgresql import replaced, storage, tablespaces
+from muster_agent.postgresql.directory import replaced, storage, tablespaces
 from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.pacemaker import PRIMARY, SCORE, Member, Pacemaker, View
 from muster_agent.postgresql.programs import StepError

@@ -9,11 +9,13 @@ from datetime import UTC, datetime
 
 import pytest
 
-from muster_agent.postgresql import damage, demotion, startup, storage
-from muster_agent.postgresql.archive import Archive, ArchiveError
+from muster_agent.postgresql.archive.pgbackrest import Archive, ArchiveError
+from muster_agent.postgresql.directory import damage, storage
+from muster_agent.postgresql.election import demotion
 from muster_agent.postgresql.pacemaker import Pacemaker
 from muster_agent.postgresql.restore import copies, data_steps, restoration
 from muster_agent.postgresql.restore.source import Request
+from muster_agent.postgresql.settings import startup
 from muster_api.constants import Exit
 from postgresql_archive import await_archive, elect, replace_all_nodes
 from postgresql_restores import Monitoring, Operator

@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 
 from muster_agent.postgresql import upkeep
-from muster_agent.postgresql.archive import ArchiveError
+from muster_agent.postgresql.archive.pgbackrest import ArchiveError
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.restore import latest
 from muster_agent.postgresql.restore.examination import DefectError

@@ -5,14 +5,17 @@ from dataclasses import replace
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import configuration, demotion, storage, timelines
+from muster_agent.postgresql import timelines
 from muster_agent.postgresql.actions import Instance
+from muster_agent.postgresql.directory import storage
+from muster_agent.postgresql.election import demotion
 from muster_agent.postgresql.jobs import Task
 from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.pacemaker import NEVER, PRIMARY, SCORE
 from muster_agent.postgresql.restore.restoration import Plan
 from muster_agent.postgresql.rules import Position, Voters
 from muster_agent.postgresql.server import State
+from muster_agent.postgresql.settings import configuration
 from muster_agent.postgresql.standby import Standby
 from played_database import BACKUP, RECORD, set_control
 from played_pgbackrest import name

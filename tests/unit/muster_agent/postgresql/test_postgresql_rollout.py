@@ -4,8 +4,8 @@ from itertools import product
 
 import pytest
 
-from muster_agent.postgresql.rollout import LAST_STANDBY, Situation, Stage, Step, next_step
 from muster_agent.postgresql.rules import Record, Voters
+from muster_agent.postgresql.settings.rollout import LAST_STANDBY, Situation, Stage, Step, next_step
 
 PENDING, CURRENT = Stage.PENDING, Stage.CURRENT
 

@@ -6,9 +6,10 @@ from types import SimpleNamespace
 
 import pytest
 
-from muster_agent.postgresql import slots, upkeep
+from muster_agent.postgresql import upkeep
 from muster_agent.postgresql.pacemaker import Pacemaker
-from muster_agent.postgresql.slots import Local, Slot
+from muster_agent.postgresql.replication import slots
+from muster_agent.postgresql.replication.slots import Local, Slot
 from muster_common.messages import postgresql as messages
 from postgresql_servers import wait_for
 

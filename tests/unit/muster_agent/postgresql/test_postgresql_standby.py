@@ -6,14 +6,16 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from muster_agent.postgresql import configuration, secret, standby, storage
-from muster_agent.postgresql.archive import ArchiveError, Contents
+from muster_agent.postgresql import standby
+from muster_agent.postgresql.archive.pgbackrest import ArchiveError, Contents
+from muster_agent.postgresql.directory import storage
 from muster_agent.postgresql.pacemaker import Member, Pacemaker, View
 from muster_agent.postgresql.programs import StepError
-from muster_agent.postgresql.rebuild import Rebuild
+from muster_agent.postgresql.replication.rebuild import Rebuild
 from muster_agent.postgresql.restore import latest
 from muster_agent.postgresql.rules import Position, Record, Voters
 from muster_agent.postgresql.server import Server, State, system_id
+from muster_agent.postgresql.settings import configuration, secret
 from muster_common.messages import postgresql as messages
 
 CREATED, ARCHIVED = 5, 6

@@ -10,10 +10,10 @@ from muster_agent.postgresql.actions import Instance
 from muster_agent.postgresql.pacemaker import HOLDING, OVERRIDE, REPLICA
 from muster_agent.postgresql.rules import Position, Record
 from muster_agent.postgresql.server import State
+from muster_agent.postgresql.settings.startup import Memory
+from muster_agent.postgresql.settings.tuning import Tuning
 from muster_agent.postgresql.standby import Standby
-from muster_agent.postgresql.startup import Memory
 from muster_agent.postgresql.timelines import name_history
-from muster_agent.postgresql.tuning import Tuning
 from muster_common import postgresql_settings
 from muster_common.pacemaker.attributes import OPTIONS_READ, SETTINGS_STAGE
 from muster_common.postgresql_options import OptionError, digest

@@ -9,21 +9,16 @@ from pathlib import Path
 
 import pytest
 
-from muster_agent.postgresql import (
-    actions,
-    configuration,
-    demotion,
-    election,
-    markers,
-    replay,
-    storage,
-)
+from muster_agent.postgresql import actions, markers
 from muster_agent.postgresql.actions import Instance
+from muster_agent.postgresql.directory import storage
+from muster_agent.postgresql.election import demotion, promotion, replay
 from muster_agent.postgresql.jobs import Vitals
 from muster_agent.postgresql.pacemaker import Member, Pacemaker, View
 from muster_agent.postgresql.programs import Job, StepError
 from muster_agent.postgresql.rules import Record, Voters
 from muster_agent.postgresql.scores import Fitness, decide, rate_members
+from muster_agent.postgresql.settings import configuration
 from postgresql_servers import wait_for
 
 PATIENCE = 3600  # a test that waits for it has failed
@@ -53,7 +48,7 @@ def promote(members, candidate, monkeypatch):
     monkeypatch.setattr(Pacemaker, "read", lambda _: replace(view, record=records[-1]))
     monkeypatch.setattr(Pacemaker, "swap", lambda _, record, _view: records.append(record))
     monkeypatch.setattr(Pacemaker, "set_score", lambda *_: None)
-    election.promote(candidate, time.monotonic() + 60)
+    promotion.promote(candidate, time.monotonic() + 60)
 
 
 def test_server_starts_as_a_standby_after_a_crash_despite_its_lock_files(members):

@@ -5,10 +5,12 @@ from dataclasses import replace
 import pytest
 
 from muster_agent import ocf
-from muster_agent.postgresql import configuration, primary, programs, storage, timelines
-from muster_agent.postgresql.catalog import Backup, Catalog
+from muster_agent.postgresql import primary, programs, timelines
+from muster_agent.postgresql.archive.catalog import Backup, Catalog
+from muster_agent.postgresql.directory import storage
 from muster_agent.postgresql.rules import Position
 from muster_agent.postgresql.server import Server
+from muster_agent.postgresql.settings import configuration
 from muster_agent.postgresql.timelines import History, Replacement
 from muster_common.messages import postgresql as messages
 from postgresql_archive import await_archive, elect, replace_all_nodes

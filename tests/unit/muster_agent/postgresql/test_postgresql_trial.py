@@ -6,22 +6,22 @@ from dataclasses import asdict, replace
 import pytest
 
 import postgresql_servers
-from muster_agent.postgresql import (
+from muster_agent.postgresql import primary
+from muster_agent.postgresql.__main__ import usable_options
+from muster_agent.postgresql.pacemaker import Member, Pacemaker, View
+from muster_agent.postgresql.programs import StepError
+from muster_agent.postgresql.rules import Record
+from muster_agent.postgresql.server import ROLE
+from muster_agent.postgresql.settings import (
     application,
     configuration,
     preview,
-    primary,
     secret,
     startup,
     trial,
 )
-from muster_agent.postgresql.__main__ import usable_options
-from muster_agent.postgresql.pacemaker import Member, Pacemaker, View
-from muster_agent.postgresql.programs import StepError
-from muster_agent.postgresql.rollout import Stage
-from muster_agent.postgresql.rules import Record
-from muster_agent.postgresql.server import ROLE
-from muster_agent.postgresql.tuning import Tuning
+from muster_agent.postgresql.settings.rollout import Stage
+from muster_agent.postgresql.settings.tuning import Tuning
 from muster_common.host.paths import Paths
 from muster_helper.migration import postgresql as migration
 

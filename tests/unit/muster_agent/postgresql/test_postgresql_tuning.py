@@ -5,9 +5,9 @@ from dataclasses import replace
 import pytest
 
 import postgresql_servers
-from muster_agent.postgresql import application, configuration, startup, trial, tuning
 from muster_agent.postgresql.pacemaker import Pacemaker
-from muster_agent.postgresql.rollout import Stage
+from muster_agent.postgresql.settings import application, configuration, startup, trial, tuning
+from muster_agent.postgresql.settings.rollout import Stage
 from muster_common.pacemaker.attributes import SETTINGS_STAGE
 
 pytestmark = pytest.mark.long

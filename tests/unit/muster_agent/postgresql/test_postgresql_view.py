@@ -5,7 +5,7 @@ from xml.etree.ElementTree import fromstring
 
 import pytest
 
-from muster_agent.postgresql import election
+from muster_agent.postgresql.election import promotion
 from muster_agent.postgresql.pacemaker import Pacemaker
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rules import Record, Voters
@@ -75,5 +75,5 @@ def test_no_election_while_the_primary_has_neither_joined_again_nor_been_fenced(
     install(tmp_path, f"echo '{cib.replace('</cib>', status + '</cib>')}'")
     server = SimpleNamespace(node="b", runtime=SimpleNamespace(map=map))
     record = Record("7", "aa", "a", Voters.of("b"))
-    known = election.positions(server, Pacemaker("db", "b").read(), record)
+    known = promotion.positions(server, Pacemaker("db", "b").read(), record)
     assert known == ({} if is_fenced else None)

@@ -2,8 +2,10 @@
 
 import pytest
 
-from muster_agent.postgresql import configuration, rules, wal_end
+from muster_agent.postgresql import rules
 from muster_agent.postgresql.programs import StepError
+from muster_agent.postgresql.replication import wal_end
+from muster_agent.postgresql.settings import configuration
 from postgresql_servers import wait_for
 
 MESSAGE = "SELECT pg_logical_emit_message(true, 'test', repeat('x', {})) IS NULL"

@@ -6,11 +6,11 @@ from datetime import datetime
 import pytest
 
 from muster_agent.postgresql import programs
-from muster_agent.postgresql.catalog import number_segment
+from muster_agent.postgresql.archive.catalog import number_segment
+from muster_agent.postgresql.replication.wal_records import InvalidWalError, read_boundaries
 from muster_agent.postgresql.restore.search import find_stop
 from muster_agent.postgresql.rules import parse_lsn
 from muster_agent.postgresql.timelines import History
-from muster_agent.postgresql.wal_records import InvalidWalError, read_boundaries
 
 pytestmark = [pytest.mark.slow, pytest.mark.system]
 

@@ -28,7 +28,7 @@ from muster.data.disk import switching
 from muster.drill import live as drill
 from muster.errors import ClientError
 from muster.image import roll
-from muster_agent.postgresql import tuning
+from muster_agent.postgresql.settings import tuning
 from muster_api.constants import Work
 from muster_common.errors import MusterError
 from muster_common.host.runner import RunResult

@@ -8,11 +8,12 @@ import shutil
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from muster_agent.postgresql import configuration, wal_end
-from muster_agent.postgresql.archive import ArchiveError
+from muster_agent.postgresql.archive.pgbackrest import ArchiveError
 from muster_agent.postgresql.programs import StepError, log
+from muster_agent.postgresql.replication import wal_end
 from muster_agent.postgresql.rules import Position, has_diverged, parse_lsn
 from muster_agent.postgresql.server import Server
+from muster_agent.postgresql.settings import configuration
 from muster_agent.postgresql.timelines import History
 
 _SOURCE = """SELECT setting FROM pg_settings WHERE name = 'wal_segment_size';

@@ -8,11 +8,13 @@ import signal
 from contextlib import suppress
 from pathlib import Path
 
-from muster_agent.postgresql import configuration, processes, rules, scores, storage
+from muster_agent.postgresql import processes, rules, scores
+from muster_agent.postgresql.directory import storage
 from muster_agent.postgresql.pacemaker import REFUSED, View
 from muster_agent.postgresql.programs import StepError, log
 from muster_agent.postgresql.rules import Record
 from muster_agent.postgresql.server import Server
+from muster_agent.postgresql.settings import configuration
 from muster_common import atomic_files
 from muster_common.model.fence_exchange import Request, digest
 

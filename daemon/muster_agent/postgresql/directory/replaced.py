@@ -9,7 +9,8 @@ from collections import Counter
 from contextlib import suppress
 from pathlib import Path
 
-from muster_agent.postgresql import programs, tablespaces
+from muster_agent.postgresql import programs
+from muster_agent.postgresql.directory import tablespaces
 from muster_agent.postgresql.pacemaker import report
 from muster_agent.postgresql.programs import log
 from muster_agent.postgresql.server import Server

@@ -4,9 +4,10 @@ from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any
 
-from muster_agent.postgresql import configuration, selinux, startup, trial
+from muster_agent.postgresql import selinux
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.server import Server
+from muster_agent.postgresql.settings import configuration, startup, trial
 from muster_common import postgresql_settings
 from muster_common.postgresql_options import Options
 

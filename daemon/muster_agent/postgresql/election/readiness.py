@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Mapping
 
-from muster_agent.postgresql import inquiry
+from muster_agent.postgresql.election import inquiry
 from muster_agent.postgresql.pacemaker import (
     HOLDING,
     PRIMARY,

@@ -17,9 +17,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from tempfile import mkdtemp
 
-from muster_agent.postgresql import configuration, processes, programs, selinux
+from muster_agent.postgresql import processes, programs, selinux
 from muster_agent.postgresql.programs import StepError, as_postgres, output
 from muster_agent.postgresql.server import Server
+from muster_agent.postgresql.settings import configuration
 from muster_common import postgresql_settings
 from muster_common.process import Result
 

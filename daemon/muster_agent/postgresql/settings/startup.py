@@ -9,9 +9,11 @@ from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from muster_agent.postgresql import configuration, damage, selinux, trial
+from muster_agent.postgresql import selinux
+from muster_agent.postgresql.directory import damage
 from muster_agent.postgresql.programs import StepError, as_postgres, log, output
 from muster_agent.postgresql.server import Server
+from muster_agent.postgresql.settings import configuration, trial
 from muster_common import atomic_files, postgresql_settings
 from muster_common.postgresql_options import STARTED, Options
 from muster_common.postgresql_settings import Settings

@@ -18,9 +18,10 @@ from subprocess import CompletedProcess
 from typing import Any
 from urllib.parse import urlsplit
 
-from muster_agent.postgresql import archive_command, ownership, timelines
-from muster_agent.postgresql.catalog import Backup, Catalog, number_segment
-from muster_agent.postgresql.ownership import Owner
+from muster_agent.postgresql import timelines
+from muster_agent.postgresql.archive import archive_command, ownership
+from muster_agent.postgresql.archive.catalog import Backup, Catalog, number_segment
+from muster_agent.postgresql.archive.ownership import Owner
 from muster_agent.postgresql.rules import Position, parse_lsn, segment_suffix
 from muster_agent.postgresql.timelines import HISTORY_FILE, History, name_history, parse_timeline
 from muster_common import atomic_files

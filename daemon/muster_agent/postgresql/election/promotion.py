@@ -3,19 +3,9 @@
 from contextlib import closing, suppress
 from dataclasses import replace
 
-from muster_agent.postgresql import (
-    configuration,
-    inquiry,
-    record_quorum,
-    replay,
-    rules,
-    scores,
-    storage,
-    strays,
-    timelines,
-    wal,
-    wal_end,
-)
+from muster_agent.postgresql import rules, scores, timelines
+from muster_agent.postgresql.directory import storage
+from muster_agent.postgresql.election import inquiry, record_quorum, replay, strays
 from muster_agent.postgresql.pacemaker import (
     OVERRIDE,
     UNUSABLE,
@@ -24,8 +14,10 @@ from muster_agent.postgresql.pacemaker import (
     View,
 )
 from muster_agent.postgresql.programs import StepError, log
+from muster_agent.postgresql.replication import wal, wal_end
 from muster_agent.postgresql.rules import Position, Record
 from muster_agent.postgresql.server import Server, State
+from muster_agent.postgresql.settings import configuration
 from muster_common.records import keeper
 
 _PATIENCE = 10.0  # seconds for a holder that is online to answer

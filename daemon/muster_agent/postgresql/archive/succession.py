@@ -7,9 +7,9 @@ from dataclasses import replace
 
 from muster_agent.ec2 import Ec2, Ec2Error
 from muster_agent.postgresql import pacemaker, timelines
-from muster_agent.postgresql.archive import Archive, ArchiveError
-from muster_agent.postgresql.catalog import Catalog
-from muster_agent.postgresql.ownership import Owner
+from muster_agent.postgresql.archive.catalog import Catalog
+from muster_agent.postgresql.archive.ownership import Owner
+from muster_agent.postgresql.archive.pgbackrest import Archive, ArchiveError
 from muster_agent.postgresql.pacemaker import View
 from muster_agent.postgresql.programs import log
 from muster_agent.postgresql.server import Server, system_id

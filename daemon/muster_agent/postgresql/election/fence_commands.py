@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from xml.etree import ElementTree
 
 from muster_agent import cluster, ocf
-from muster_agent.postgresql import refusal
+from muster_agent.postgresql.election import refusal
 from muster_agent.postgresql.pacemaker import TOOLS
 from muster_agent.postgresql.programs import StepError, log
 from muster_agent.postgresql.rules import Record

@@ -10,11 +10,12 @@ from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 
-from muster_agent.postgresql import programs, replaced, selinux, tablespaces
+from muster_agent.postgresql import programs, selinux
+from muster_agent.postgresql.directory import replaced, tablespaces
+from muster_agent.postgresql.directory.tablespaces import Locations
 from muster_agent.postgresql.programs import StepError, as_postgres, log, output
 from muster_agent.postgresql.rules import NO_DATA, OTHER_DATA, Record
 from muster_agent.postgresql.server import Server, system_id
-from muster_agent.postgresql.tablespaces import Locations
 from muster_common import atomic_files
 from muster_common.postgresql_options import DATA_ROOT
 

@@ -7,10 +7,11 @@ replay the primary's WAL over that data, and its receiver would overwrite the on
 from contextlib import suppress
 from dataclasses import replace
 
-from muster_agent.postgresql import prefix, rules, timelines, wal, wal_end
-from muster_agent.postgresql.archive import ArchiveError
+from muster_agent.postgresql import rules, timelines
+from muster_agent.postgresql.archive.pgbackrest import ArchiveError
 from muster_agent.postgresql.pacemaker import View
 from muster_agent.postgresql.programs import StepError
+from muster_agent.postgresql.replication import prefix, wal, wal_end
 from muster_agent.postgresql.rules import Record
 from muster_agent.postgresql.server import Server, State
 from muster_agent.postgresql.timelines import History

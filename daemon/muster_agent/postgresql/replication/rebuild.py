@@ -9,20 +9,13 @@ from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
-from muster_agent.postgresql import (
-    replaced,
-    scores,
-    sessions,
-    slots,
-    storage,
-    tablespaces,
-    timelines,
-    wal,
-)
-from muster_agent.postgresql.archive import ArchiveError
+from muster_agent.postgresql import scores, sessions, timelines
+from muster_agent.postgresql.archive.pgbackrest import ArchiveError
+from muster_agent.postgresql.directory import replaced, storage, tablespaces
+from muster_agent.postgresql.directory.replaced import format_size
 from muster_agent.postgresql.pacemaker import HOLDING, REPLICA, UNUSABLE, report
 from muster_agent.postgresql.programs import StepError, log, output
-from muster_agent.postgresql.replaced import format_size
+from muster_agent.postgresql.replication import slots, wal
 from muster_agent.postgresql.rules import NO_DATA, Record, has_diverged
 from muster_agent.postgresql.server import Server, State, system_id
 from muster_common.messages import postgresql as messages

@@ -3,13 +3,14 @@
 from contextlib import suppress
 from functools import partial
 
-from muster_agent.postgresql import configuration, succession
-from muster_agent.postgresql.archive import ArchiveError, ForeignArchiveError
-from muster_agent.postgresql.catalog import Catalog
+from muster_agent.postgresql.archive import succession
+from muster_agent.postgresql.archive.catalog import Catalog
+from muster_agent.postgresql.archive.pgbackrest import ArchiveError, ForeignArchiveError
 from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.pacemaker import REPLICA, View, report
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.server import Server
+from muster_agent.postgresql.settings import configuration
 from muster_common.messages import postgresql as messages
 from muster_common.postgresql_options import BACKUP_CODE, BACKUP_TOPIC, DAMAGE_TOPIC
 from muster_common.replicas.model import TOPIC

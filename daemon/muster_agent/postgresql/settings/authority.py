@@ -4,9 +4,9 @@ The members get the key one after the other. A standby that still has the old on
 again, and commits would wait for it. So its stream stays until it has the new key.
 """
 
-from muster_agent.postgresql import configuration
 from muster_agent.postgresql.programs import StepError, log
 from muster_agent.postgresql.server import Server
+from muster_agent.postgresql.settings import configuration
 from muster_common import atomic_files
 
 # Empty until the server has read the new authority; then the time of that, by the server's clock.

@@ -16,7 +16,7 @@ from muster_common import atomic_files
 from muster_common.postgresql_settings import RESERVED
 
 if TYPE_CHECKING:
-    from muster_agent.postgresql.archive import Archive
+    from muster_agent.postgresql.archive.pgbackrest import Archive
 
 DEFAULTS = {
     "listen_addresses": "*",
@@ -59,7 +59,9 @@ LIMITS = {
 
 def archive(server: Server) -> "Archive | None":
     """Return the resource's archive, if it has one."""
-    from muster_agent.postgresql.archive import Archive  # it loads ssl, which slows a promotion
+    from muster_agent.postgresql.archive.pgbackrest import (
+        Archive,  # it loads ssl, which slows a promotion
+    )
 
     options = server.options
     if not options.archive:

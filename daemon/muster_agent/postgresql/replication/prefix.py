@@ -5,8 +5,9 @@ Positions alone are no proof across generations: two histories may use one timel
 
 import hashlib
 
-from muster_agent.postgresql import rules, wal, wal_end
+from muster_agent.postgresql import rules
 from muster_agent.postgresql.programs import StepError, log
+from muster_agent.postgresql.replication import wal, wal_end
 from muster_agent.postgresql.server import Server
 
 _DIGEST = "SELECT encode(sha256(pg_read_binary_file('pg_wal/{name}', 0, {length}, true)), 'hex')"

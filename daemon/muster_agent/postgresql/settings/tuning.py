@@ -7,22 +7,17 @@ omits it for an instance whose last action was a demotion.
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 
-from muster_agent.postgresql import (
-    application,
-    configuration,
-    demotion,
-    rollout,
-    scores,
-    startup,
-    voting,
-)
+from muster_agent.postgresql import scores
+from muster_agent.postgresql.election import demotion
 from muster_agent.postgresql.jobs import Task
 from muster_agent.postgresql.pacemaker import NEVER, SCORE, View, report
 from muster_agent.postgresql.programs import StepError, log
-from muster_agent.postgresql.rollout import Situation, Stage, Step
+from muster_agent.postgresql.replication import voting
 from muster_agent.postgresql.rules import Record
 from muster_agent.postgresql.scores import Fitness
 from muster_agent.postgresql.server import Server
+from muster_agent.postgresql.settings import application, configuration, rollout, startup
+from muster_agent.postgresql.settings.rollout import Situation, Stage, Step
 from muster_common import postgresql_settings
 from muster_common.messages import postgresql_settings as messages
 from muster_common.messages.message import Message

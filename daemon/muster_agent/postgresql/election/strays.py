@@ -6,8 +6,9 @@ A standby aims at the newest timeline that it has a history of, and then follows
 import re
 from pathlib import Path
 
-from muster_agent.postgresql import rules, timelines, wal, wal_end
+from muster_agent.postgresql import rules, timelines
 from muster_agent.postgresql.programs import as_postgres, log, output
+from muster_agent.postgresql.replication import wal, wal_end
 from muster_agent.postgresql.server import Server
 
 

@@ -1,0 +1,1 @@
+"""WAL and backups in S3."""

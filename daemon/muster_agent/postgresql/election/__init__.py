@@ -1,0 +1,1 @@
+"""Which standby is promoted, and how the former primary gives way."""

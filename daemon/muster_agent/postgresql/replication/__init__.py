@@ -1,0 +1,1 @@
+"""How a standby gets and keeps the primary's data."""
