@@ -168,8 +168,8 @@ COMPOSITION = {"app", "__main__"}
 # No I/O, no clock, no chance: layers, and modules of layers that are not pure as a whole.
 PURE = (
     "muster_common.redaction", "muster_common.messages", "muster_common.errors",
-    "muster_common.saved_text", "muster_common.toml_text", "muster_common.toml_writer",
-    "muster_common.durations", "muster_common.sizes", "muster_common.model", "muster_common.safety",
+    "muster_common.text.saved_text", "muster_common.text.toml_text", "muster_common.text.toml_writer",
+    "muster_common.text.durations", "muster_common.text.sizes", "muster_common.model", "muster_common.safety",
     "muster_common.replicas", "muster_common.aws.s3_locations", "muster_common.pacemaker",
     "muster_common.corosync", "muster_spec", "muster_helper.repair", "muster_common.lease",
     "muster_common.aws.owner_tags",

@@ -14,13 +14,13 @@ from typing import Any
 from muster_check import risks, serving, sources, zones
 from muster_check.sources import USER_DATA_LIMIT
 from muster_check.summary import Summary, summary, unchecked
-from muster_common import saved_text
 from muster_common.messages import check as messages
 from muster_common.messages.message import Problem, Problems, Severity
 from muster_common.messages.services import HEALTH_HAS_PASSWORD
 from muster_common.messages.spec import NO_CLUSTER_NAME
 from muster_common.messages.tables.addresses import ADDRESS_IN_SEVERAL_SUBNETS
 from muster_common.messages.user_data import USER_DATA_TOML
+from muster_common.text import saved_text
 from muster_spec import host_loss, workloads
 from muster_spec.plan.validate import validate
 from muster_spec.spec import agent_sets, loader, service_mistakes

@@ -15,8 +15,8 @@ from typing import Any
 from muster_check import checker, policy, sources, statements
 from muster_check.checker import Report
 from muster_check.statements import Scope, Statement
-from muster_common import postgresql_options
 from muster_common.messages.check import SERVING_LOCAL_DATA
+from muster_common.postgresql import options as postgresql_options
 from muster_spec import ports, storage
 from muster_spec.spec import loader
 from muster_spec.spec.addresses import BALANCER, DNS, AddressKind

@@ -7,9 +7,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from typing import NoReturn
 
-from muster_common import durations, join_spec
+from muster_common import join_spec
 from muster_common.messages import check as messages
 from muster_common.messages.message import Severity
+from muster_common.text import durations
 from muster_spec.spec.findings import Finding
 from muster_user_data.effects import DEFAULT_MODE, Action, Effect, Lines, lines_of
 

@@ -10,7 +10,7 @@ from xml.etree.ElementTree import SubElement, tostring
 
 from muster_common import data_directories
 from muster_common.errors import HelperError
-from muster_common.health_checks import SERVICE_AGENT
+from muster_common.health.checks import SERVICE_AGENT
 from muster_common.host.paths import Paths
 from muster_common.host.runner import ENVIRONMENT
 from muster_common.messages.message import Problems

@@ -6,8 +6,8 @@ from dataclasses import dataclass
 
 from muster_check import statements
 from muster_check.statements import Scope, Statement
-from muster_common import postgresql_options
 from muster_common.aws.s3_locations import Location
+from muster_common.postgresql import options as postgresql_options
 from muster_spec.cib.pcs import scalar
 from muster_spec.spec import database_options
 from muster_spec.spec.addresses import ALLOCATE, AddressAgent, AddressKind

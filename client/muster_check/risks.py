@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 
 from muster_common.messages import check as messages
-from muster_common.messages.auto_scaling import SPEC_NOT_ENABLED
+from muster_common.messages.cloud.auto_scaling import SPEC_NOT_ENABLED
 from muster_common.messages.message import Problem, Problems
 from muster_common.messages.services import HEALTH_UNCHECKED
 from muster_common.pacemaker.values import is_false

@@ -4,10 +4,10 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from muster_common import postgresql_options
 from muster_common.messages import check as messages
 from muster_common.messages.message import Problem, Problems
-from muster_common.messages.storage import ROOT_OF_NEW_STORE
+from muster_common.messages.stores.storage import ROOT_OF_NEW_STORE
+from muster_common.postgresql import options as postgresql_options
 from muster_spec import known_services, storage, workloads
 from muster_spec.spec.constraints import Order
 from muster_spec.spec.resources import Resource

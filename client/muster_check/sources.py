@@ -6,9 +6,9 @@ from pathlib import Path
 from typing import Any
 
 from muster_check import embedded
-from muster_common import saved_text, toml_writer
 from muster_common.errors import SettingsError
 from muster_common.messages.spec import NO_CLUSTER_NAME
+from muster_common.text import saved_text, toml_writer
 from muster_spec.spec import lines, loader
 from muster_spec.spec.findings import Finding, Inspection
 from muster_spec.spec.inherited import FILE_NAME

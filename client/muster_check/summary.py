@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from muster_common import postgresql_options
+from muster_common.postgresql import options as postgresql_options
 from muster_spec.spec import service_mistakes
 from muster_spec.spec.addresses import ALLOCATE, Address, AddressKind
 from muster_spec.spec.schema import DiscoverySource, Spec

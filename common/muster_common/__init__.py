@@ -1,1 +1,1 @@
-"""Code shared by the daemon and the root helper: models, the spec and the CIB."""
+"""What every program may import. It needs only the standard library."""

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
 from muster_common.errors import AgentError
-from muster_common.messages.fence_agent import FENCE_OPTION_WRONG
+from muster_common.messages.cloud.fence_agent import FENCE_OPTION_WRONG
 
 _ON_ONE_INSTANCE = ("on", "off", "reboot", "status")
 ACTIONS = (*_ON_ONE_INSTANCE, "list", "list-status", "monitor", "metadata", "validate-all")

@@ -1,6 +1,6 @@
 """The muster.toml that `muster join` writes from its options, and that `muster check` predicts."""
 
-from muster_common import toml_writer
+from muster_common.text import toml_writer
 
 HEADER = "# Written by `muster join`; see docs/configuration.md for every key."
 

@@ -1,6 +1,6 @@
 """Whether a fence can end when a host has failed, for `muster init`, `check` and `doctor`."""
 
-from muster_common.messages import host_loss as messages
+from muster_common.messages.cloud import host_loss as messages
 from muster_common.messages.message import Problem, Severity
 from muster_spec.spec.schema import Spec
 from muster_spec.tables.fencing import commits, watchdog

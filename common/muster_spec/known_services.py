@@ -6,8 +6,8 @@ The spec does not show a service's configuration, so `local_directories` ends it
 from collections.abc import Iterable, Iterator
 from pathlib import PurePosixPath
 
-from muster_common.messages import storage as messages
 from muster_common.messages.message import Problem, Problems
+from muster_common.messages.stores import storage as messages
 from muster_spec import storage
 from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec

@@ -7,9 +7,9 @@ from itertools import product
 from pathlib import PurePosixPath
 
 from muster_common.data_directories import overlap
-from muster_common.messages import storage as messages
 from muster_common.messages.check import SERVING_LOCAL_DATA
 from muster_common.messages.message import Problem, Problems
+from muster_common.messages.stores import storage as messages
 from muster_common.nvme import LINK_PREFIX
 from muster_spec.spec.constraints import Location
 from muster_spec.spec.resources import Resource, is_unit

@@ -10,11 +10,11 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from enum import Enum, auto
 
-from muster_common import postgresql_options
-from muster_common.messages import postgresql as of_postgresql
 from muster_common.messages import workloads as messages
 from muster_common.messages.message import Problem, Problems
+from muster_common.messages.stores import postgresql as of_postgresql
 from muster_common.pacemaker.values import is_true
+from muster_common.postgresql import options as postgresql_options
 from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
 from muster_spec.spec.values import Scalar

@@ -8,11 +8,11 @@ from collections.abc import Iterator, Mapping, Set
 from dataclasses import dataclass
 from enum import StrEnum
 
-from muster_common import postgresql_options
-from muster_common.messages import zone_loss as messages
+from muster_common.messages.cloud import zone_loss as messages
 from muster_common.messages.message import Problem, Problems, Severity, abbreviate
 from muster_common.model.api_path import ApiPath, unknown
 from muster_common.pacemaker.values import is_false
+from muster_common.postgresql import options as postgresql_options
 from muster_spec import storage
 from muster_spec.protocol.members import DeviceVote
 from muster_spec.spec.addresses import AddressKind

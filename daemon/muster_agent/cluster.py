@@ -34,7 +34,7 @@ def last_candidate() -> bool:
 
 def other_candidates(primitives: Collection[str]) -> set[str]:
     """Return the other nodes that no ban, failed start or lack keeps from any of the primitives."""
-    from muster_common.model import unit_reports
+    from muster_common.model.reports import unit_reports
     from muster_common.pacemaker import crm_mon
 
     if (root := _status()) is None:

@@ -13,8 +13,8 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from muster_common.pacemaker import data_ledger
 from muster_common.pacemaker.live import Tools
+from muster_common.records import data_ledger
 from muster_common.safety.activity import Kind
 from muster_common.safety.last_copy import Request
 from muster_common.safety.marks import Mark

@@ -8,8 +8,8 @@ from xml.etree.ElementTree import Element
 
 from muster_common.errors import HelperError, NoClusterError, SettingsError
 from muster_common.host import cluster_mark, systemd
+from muster_common.messages.cloud.fence_agent import FENCE_AWS_UNLIMITED
 from muster_common.messages.cluster.running import MOVE_PREFERS
-from muster_common.messages.fence_agent import FENCE_AWS_UNLIMITED
 from muster_common.messages.host import (
     AWS_PROFILE_WITHOUT_REGION,
     CLOUD_SETUP_ON,
@@ -19,10 +19,9 @@ from muster_common.messages.host import (
     STUB_CLUSTER_FOUND,
 )
 from muster_common.messages.message import Problem
-from muster_common.model.readiness import ClusterFile
-from muster_common.pacemaker import commit_fence
+from muster_common.model.reports.readiness import ClusterFile
 from muster_common.pacemaker.live import query_version
-from muster_common.safety import local_data
+from muster_common.safety import commit_fence, local_data
 from muster_helper.bootstrap import full_restart
 from muster_helper.bootstrap.authorize_pcs import outdated_remotes, trusted
 from muster_helper.bootstrap.build_cib import kept

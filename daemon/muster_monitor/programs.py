@@ -11,8 +11,8 @@ import tempfile
 import time
 from contextlib import suppress
 
-from muster_common import durations
 from muster_common.redaction import redact
+from muster_common.text import durations
 from muster_monitor.notices import Notice
 from muster_monitor.settings import Target
 

@@ -16,7 +16,7 @@ from muster.client.transport import Transport
 from muster.errors import ClientError
 from muster_api.json_fields import Document, part, text
 from muster_common import atomic_files
-from muster_common.model.monitoring import REPORT_FILE, MonitorReport
+from muster_common.model.reports.monitoring import REPORT_FILE, MonitorReport
 from muster_common.redaction import redact
 from muster_monitor import health, notices
 from muster_monitor.cloudwatch import Publisher

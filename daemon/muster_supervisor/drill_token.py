@@ -15,13 +15,14 @@ from pathlib import Path
 from typing import Protocol
 from xml.etree.ElementTree import Element
 
-from muster_common import postgresql_options, process
+from muster_common import process
 from muster_common.host import mounts
 from muster_common.host.paths import Paths
 from muster_common.host.runner import ENVIRONMENT, HardenedRunner
 from muster_common.pacemaker import data_request, live
 from muster_common.pacemaker.attributes import DRILL_REPLY
 from muster_common.pacemaker.data_request import FILE, NO_DRILL, Answer, Reply, Request, Store, Verb
+from muster_common.postgresql import options as postgresql_options
 from muster_supervisor import drill_files
 from muster_supervisor.data.inspection import Inspector
 

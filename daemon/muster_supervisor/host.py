@@ -16,7 +16,7 @@ from muster_common.host.file_watch import FileWatch
 from muster_common.host.paths import Paths
 from muster_common.host.runner import Runner
 from muster_common.model.cloud import Contact
-from muster_common.model.disks import Filesystem
+from muster_common.model.reports.disks import Filesystem
 from muster_common.tcp_probe import Target
 from muster_supervisor import liveness
 from muster_supervisor.announcer import Announcer

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from xml.etree.ElementTree import Element
 
-from muster_common.model.supervision import Fault
+from muster_common.model.reports.supervision import Fault
 from muster_common.safety import holds
 from muster_common.safety.activity import Activities, Activity, Kind
 from muster_common.safety.holds import Action

@@ -6,8 +6,8 @@ from dataclasses import replace
 from muster_common.corosync import corosync_conf, cpgtool
 from muster_common.host import cluster_mark
 from muster_common.host.systemd import CLUSTER
-from muster_common.model.disks import DiskHold
-from muster_common.model.supervision import Departure, Fault, Link
+from muster_common.model.reports.disks import DiskHold
+from muster_common.model.reports.supervision import Departure, Fault, Link
 from muster_common.pacemaker import crm_mon, live
 from muster_supervisor import liveness, own_fence, readers
 from muster_supervisor.announcer import Announcer

@@ -13,8 +13,14 @@ from muster_common import atomic_files
 from muster_common.errors import HelperError
 from muster_common.host.paths import Paths
 from muster_common.host.runner import HardenedRunner, Runner
-from muster_common.model.package_reports import BROKEN, REBOOT, SECURITY, UNCHECKED, summarize
-from muster_common.model.unit_reports import Report, format_value
+from muster_common.model.reports.package_reports import (
+    BROKEN,
+    REBOOT,
+    SECURITY,
+    UNCHECKED,
+    summarize,
+)
+from muster_common.model.reports.unit_reports import Report, format_value
 
 RESULT_FILE = "/run/muster-supervisor/packages"
 _DPKG_STATUS, _DPKG_JOURNAL = "/var/lib/dpkg/status", "/var/lib/dpkg/updates"

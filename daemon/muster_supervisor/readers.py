@@ -7,9 +7,9 @@ from xml.etree.ElementTree import Element
 
 from muster_common.corosync import cpgtool, quorumtool
 from muster_common.host.systemd import COROSYNC, PACEMAKER
-from muster_common.model.supervision import Fault
-from muster_common.pacemaker import cib_reader, commit_fence, crm_mon, fallback
-from muster_common.safety import activity
+from muster_common.model.reports.supervision import Fault
+from muster_common.pacemaker import cib_reader, crm_mon, fallback
+from muster_common.safety import activity, commit_fence
 from muster_supervisor import successor
 from muster_supervisor.observation import Options, Placement, Ring, Signal
 

@@ -9,7 +9,7 @@ from typing import Any
 
 from muster_common import atomic_files
 from muster_common.host.paths import Paths
-from muster_common.model.supervision import REPORT_FILE, Repair, Supervision
+from muster_common.model.reports.supervision import REPORT_FILE, Repair, Supervision
 
 _KEPT = 16  # repairs
 

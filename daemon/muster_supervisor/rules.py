@@ -4,8 +4,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 
 from muster_common import patience
-from muster_common.model.disks import Filesystem
-from muster_common.model.supervision import Fault, Hold, Remedy
+from muster_common.model.reports.disks import Filesystem
+from muster_common.model.reports.supervision import Fault, Hold, Remedy
 from muster_common.safety import holds
 from muster_common.safety.holds import Action
 from muster_supervisor.observation import Observation, Placement, Ring, Signal

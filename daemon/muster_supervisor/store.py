@@ -12,7 +12,7 @@ from typing import Any
 
 from muster_common import atomic_files
 from muster_common.host.paths import Paths
-from muster_common.model.supervision import Fault, Remedy, Repair
+from muster_common.model.reports.supervision import Fault, Remedy, Repair
 from muster_supervisor import rules
 from muster_supervisor.rules import Memory, Pause, Standing
 

@@ -6,7 +6,7 @@ shows a healthy cluster until the controller has joined the DC again.
 
 from collections.abc import Callable
 
-from muster_common.model.supervision import Fault
+from muster_common.model.reports.supervision import Fault
 from muster_common.pacemaker import live
 from muster_supervisor.observation import Observation
 

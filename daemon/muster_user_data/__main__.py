@@ -16,10 +16,11 @@ import traceback
 from contextlib import suppress
 from pathlib import Path
 
-from muster_common import atomic_files, toml_writer
+from muster_common import atomic_files
 from muster_common.host import notify
 from muster_common.paths import KEPT_USER_DATA, SPEC_FILE
-from muster_common.toml_text import NOTE
+from muster_common.text import toml_writer
+from muster_common.text.toml_text import NOTE
 from muster_user_data import mapping, metadata
 from muster_user_data.refusals import Refusal, SilentError, UserDataError
 

@@ -3,8 +3,8 @@
 import re
 from dataclasses import replace
 
-from muster_common import saved_text, toml_writer
 from muster_common.errors import SettingsError
+from muster_common.text import saved_text, toml_writer
 from muster_spec.spec import lines, loader
 from muster_spec.spec.findings import Finding, Inspection
 from muster_spec.spec.schema import Tags

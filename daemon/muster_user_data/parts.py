@@ -16,7 +16,7 @@ from dataclasses import dataclass, replace
 from email import message_from_bytes
 from io import BytesIO
 
-from muster_common import saved_text
+from muster_common.text import saved_text
 from muster_user_data.refusals import ContentError, Refusal, UserDataError
 from muster_user_data.yaml_text import MAY_HOLD, entries
 

@@ -11,8 +11,8 @@ from collections.abc import Callable, Iterator
 from fnmatch import fnmatchcase
 from itertools import pairwise
 
-from muster_common import shell
-from muster_common.shell import Command, Document, Word
+from muster_common.text import shell
+from muster_common.text.shell import Command, Document, Word
 from muster_user_data import effects
 from muster_user_data.effects import NAMES_FOLDER, NAMES_SPEC, Action, Effect, Lines
 

@@ -11,9 +11,9 @@ from dataclasses import dataclass, field
 from itertools import chain
 from typing import Any
 
-from muster_common import saved_text
-from muster_common.saved_text import DASHES, INVISIBLE, MAX_BYTES, MAX_DEPTH, MAX_ITEMS, SPACES
-from muster_common.toml_text import folded
+from muster_common.text import saved_text
+from muster_common.text.saved_text import DASHES, INVISIBLE, MAX_BYTES, MAX_DEPTH, MAX_ITEMS, SPACES
+from muster_common.text.toml_text import folded
 from muster_user_data.refusals import ContentError, Refusal, UserDataError
 
 Value = str | int | bool | list["Value"] | dict[str, "Value"]

@@ -2,7 +2,7 @@
 
 from xml.etree.ElementTree import SubElement, fromstring
 
-from muster_common.pacemaker import data_ledger
+from muster_common.records import data_ledger
 
 STORE = "/mnt/muster/d"
 

@@ -16,7 +16,7 @@ from muster_agent.data import __main__ as agent
 from muster_agent.data import directory, files
 from muster_common import data_directories, process
 from muster_common.host import mounts
-from muster_common.pacemaker import data_ledger
+from muster_common.records import data_ledger
 
 
 def fill(folder, *names):

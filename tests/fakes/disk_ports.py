@@ -1,6 +1,6 @@
 """The disks and the process group of the supervisor's disk check, in memory."""
 
-from muster_common.model.disks import Filesystem
+from muster_common.model.reports.disks import Filesystem
 from muster_supervisor.disks.health import Outcome, Reading, Result
 
 ROOT, DATA = "8:1", "8:16"

@@ -11,7 +11,7 @@ from tests.unit.musterd.operations.members import says, with_remote
 
 from muster_common.model.cluster import Phase
 from muster_common.model.reboot_mark import RebootMark, Stage
-from muster_common.model.supervision import Supervision
+from muster_common.model.reports.supervision import Supervision
 from muster_common.pacemaker import attributes, cluster_state
 from muster_common.safety.activity import MARKED, Kind
 from muster_spec.spec.schema import Replace, ReplaceMode

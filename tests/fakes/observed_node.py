@@ -17,8 +17,8 @@ from xml.etree.ElementTree import fromstring
 from muster_common.host import processes
 from muster_common.host.paths import Paths
 from muster_common.host.runner import RunResult
-from muster_common.model import unconfirmed, unit_reports
-from muster_common.model.local_data import parse_attributes
+from muster_common.model.reports import unconfirmed, unit_reports
+from muster_common.model.reports.local_data import parse_attributes
 from muster_common.pacemaker.data_request import Request, Verb
 from muster_supervisor import drill_files
 from muster_supervisor.data.inspection import Inspector

@@ -8,9 +8,10 @@ from dataclasses import dataclass, field
 
 from muster_agent import cluster, ocf
 from muster_agent.service import __main__ as agent
-from muster_common import health_probes, process
+from muster_common import process
+from muster_common.health import probes as health_probes
 from muster_common.host import package_locks, processes, unit_state
-from muster_common.model import unit_reports
+from muster_common.model.reports import unit_reports
 
 HANGS = health_probes.CheckError("silent", timed_out=True)
 REFUSES = health_probes.CheckError("status 503")

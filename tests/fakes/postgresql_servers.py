@@ -23,7 +23,7 @@ from muster_agent.postgresql.replication.rebuild import Rebuild
 from muster_agent.postgresql.rules import Record, Voters
 from muster_agent.postgresql.server import ROLE, Server, system_id
 from muster_agent.postgresql.settings import configuration
-from muster_common.postgresql_options import Options
+from muster_common.postgresql.options import Options
 
 PORTS = {"a": 5401, "b": 5402, "c": 5403}
 SEGMENT_MIB = 1

@@ -11,9 +11,9 @@ from xml.etree.ElementTree import Element
 
 import stacks
 from generated_specs import EMPTY, commands, compared, live_cluster, made
-from muster_common import toml_writer
 from muster_common.model.config_diff import Comparison
 from muster_common.redaction import command_line
+from muster_common.text import toml_writer
 from muster_helper.cluster import cib
 from muster_spec.plan.export import exported
 from muster_spec.spec.loader import Settings, load, tables_of

@@ -11,8 +11,8 @@ import yaml  # type: ignore[import-untyped]  # it ships no types
 from muster.cli import main as cli
 from muster.commands import join
 from muster.spec.spec_file import from_options
-from muster_common import toml_writer
 from muster_common.join_spec import format_file
+from muster_common.text import toml_writer
 from muster_spec.spec.loader import Settings, load
 from muster_spec.spec.schema import Tags
 from muster_user_data import mapping

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from muster.init import services
-from muster_common import postgresql_options
+from muster_common.postgresql import options as postgresql_options
 
 ROOT = Path(__file__).resolve().parents[2]
 # What `make selinux` has seen.

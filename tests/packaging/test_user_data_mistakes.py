@@ -7,7 +7,7 @@ import pytest
 
 from muster_common.errors import SettingsError
 from muster_common.messages.user_data import USER_DATA_HEADER
-from muster_common.toml_text import folded
+from muster_common.text.toml_text import folded
 from muster_spec.spec.loader import load
 from muster_spec.spec.schema import Spec, Tags
 from muster_user_data import __main__ as program

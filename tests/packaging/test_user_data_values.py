@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from muster_common import toml_writer
+from muster_common.text import toml_writer
 from muster_user_data import mapping
 
 

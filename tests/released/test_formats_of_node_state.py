@@ -11,8 +11,8 @@ from muster_agent.service import guard
 from muster_agent.watchdog.files import Files
 from muster_common.host import cluster_files, cluster_mark, unit_state
 from muster_common.host.paths import Paths
-from muster_common.model import unit_reports
-from muster_common.model.kill_causes import Kill
+from muster_common.model.reports import unit_reports
+from muster_common.model.reports.kill_causes import Kill
 from muster_common.pacemaker import fallback
 from muster_helper.migration.member import mark_member
 from muster_helper.repair.memory import Memory

@@ -21,10 +21,10 @@ from muster_agent.postgresql.restore import copies, restoration, tail
 from muster_agent.postgresql.rules import Record
 from muster_agent.postgresql.server import Server
 from muster_agent.postgresql.settings import configuration, startup
-from muster_common import postgresql_options
 from muster_common.aws import owner_tags
 from muster_common.pacemaker import attributes
-from muster_common.postgresql_options import Options
+from muster_common.postgresql import options as postgresql_options
+from muster_common.postgresql.options import Options
 from stored_samples import (
     TRANSIENT,
     V0_3,

@@ -6,7 +6,7 @@ from xml.etree import ElementTree
 
 from muster.drill import page
 from muster.history.incidents import Event, incidents
-from muster_common.model import package_reports, refusals, unconfirmed, unit_reports
+from muster_common.model.reports import package_reports, refusals, unconfirmed, unit_reports
 from muster_common.pacemaker import attributes, fallback, placeholder
 from muster_common.pacemaker.crm_mon import FenceEvent
 from stored_samples import CIB, TRANSIENT, V0_3, V0_4, V0_5, V0_6, read_json

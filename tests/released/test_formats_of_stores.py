@@ -13,9 +13,10 @@ from muster_agent.data import continuity, likeness, older_copy
 from muster_agent.data import record as store_record
 from muster_common.aws import new_secrets
 from muster_common.host.paths import Paths
-from muster_common.model import local_data
-from muster_common.pacemaker import attributes, data_ledger, volume_switches
+from muster_common.model.reports import local_data
+from muster_common.pacemaker import attributes
 from muster_common.pacemaker.cib_reader import pairs
+from muster_common.records import data_ledger, volume_switches
 from muster_common.records.copies import Copies
 from muster_common.records.snapshot import Snapshot
 from muster_spec.spec import agent_sets, loader

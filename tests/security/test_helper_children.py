@@ -137,7 +137,7 @@ STARTERS = {
     "muster_agent/optional_work.py": {"fork"},
     "muster_agent/postgresql/programs.py": {"fork"},
     "muster_agent/service/kills.py": {"posix_spawnp"},
-    "muster_common/health_probes.py": {"posix_spawn"},
+    "muster_common/health/probes.py": {"posix_spawn"},
     "muster_common/process.py": {"run"},
     "muster_helper/__main__.py": {"fork"},
     "muster_common/host/runner.py": {"Popen"},

@@ -13,8 +13,8 @@ from botocore.parsers import ResponseParserError
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from muster_common.errors import SecretError
-from muster_common.messages import aws as messages
-from muster_common.messages.aws import SECRET_GONE, SECRET_UNREADABLE
+from muster_common.messages.cloud import aws as messages
+from muster_common.messages.cloud.aws import SECRET_GONE, SECRET_UNREADABLE
 from muster_spec.spec.schema import Secret, SecretSource
 from musterd.adapters.aws.session import Aws
 from musterd.adapters.aws.token_source import TokenSource, token_source

@@ -2,7 +2,7 @@
 
 import pytest
 
-from muster_common.messages import auto_scaling as messages
+from muster_common.messages.cloud import auto_scaling as messages
 from muster_common.model.scaling_group import HEALTH_CHECK, Lifecycle
 from muster_sim.bad_region import WAIT
 from muster_sim.group import CANNOT_SERVE, HOOK_TIMEOUT, SILENT, SOUND, GroupRegion

@@ -8,7 +8,7 @@ import pytest
 
 from muster_api.models import Preflight
 from muster_common.errors import CloudError, CloudErrorKind
-from muster_common.messages.aws import VOLUME_KEY_UNPROVEN
+from muster_common.messages.cloud.aws import VOLUME_KEY_UNPROVEN
 from muster_common.messages.host import PACKAGE_MISSING
 from muster_common.messages.message import Problem
 from muster_common.messages.peers import PORT_BLOCKED

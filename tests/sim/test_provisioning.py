@@ -6,7 +6,7 @@ from ipaddress import IPv4Address
 
 import pytest
 
-from muster_common.messages.aws import STOP_PROTECTED
+from muster_common.messages.cloud.aws import STOP_PROTECTED
 from muster_common.messages.cluster.running import EC2_RESOURCE_AMBIGUOUS
 from muster_common.messages.phases import DISK_NOT_IN_KERNEL, ELASTIC_IP_AWAITED
 from muster_common.messages.tables.shared_disks import (

@@ -11,7 +11,7 @@ from typing import Any
 
 from muster.errors import ClientError
 from muster_check import statements
-from muster_common.postgresql_options import AGENT, NO_SECRET
+from muster_common.postgresql.options import AGENT, NO_SECRET
 from muster_rehearsal import programs
 from muster_rehearsal.ownership import Owner
 from muster_rehearsal.resources import ARCHIVE_PREFIX

@@ -11,7 +11,7 @@ from muster.errors import ClientError
 from muster.image.remote import Nodes
 from muster.workstation import instances
 from muster_api.json_fields import rows, text
-from muster_common import toml_writer
+from muster_common.text import toml_writer
 from muster_rehearsal.clock import Clock
 from muster_rehearsal.deployment import (
     DATABASE,

@@ -16,8 +16,9 @@ from xml.etree.ElementTree import Element, SubElement
 
 from muster.backup import differences as diff
 from muster.errors import ClientError
-from muster_common.messages.data import RESTORE_ABANDONS
-from muster_common.pacemaker import data_ledger, lasting, runtime, volume_switches
+from muster_common.messages.stores.data import RESTORE_ABANDONS
+from muster_common.pacemaker import lasting, runtime
+from muster_common.records import data_ledger, volume_switches
 from muster_common.redaction import redact_value
 
 SECTIONS = (

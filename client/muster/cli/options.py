@@ -10,7 +10,7 @@ def seconds(words: str, *, zero: bool = False) -> float:
     try:
         value = float(words)
     except ValueError:
-        from muster_common import durations
+        from muster_common.text import durations
 
         length = durations.milliseconds(words)
         value = -1.0 if length is None else length / 1000
@@ -23,7 +23,7 @@ def seconds(words: str, *, zero: bool = False) -> float:
 
 def gibibytes(words: str) -> int:
     """Parse a volume's size: GiB, or a size such as `40GB`. argparse reports the error."""
-    from muster_common import sizes
+    from muster_common.text import sizes
 
     # int() would take +10, which means "10 more" to lvextend, for a total of 10.
     digits = words.strip().replace("_", "")

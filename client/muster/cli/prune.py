@@ -9,7 +9,7 @@ from muster.cluster.trusted import Command, Trusted
 from muster_api.constants import Exit
 from muster_common import patience
 from muster_common.data_directories import COPY_SUFFIX
-from muster_common.health_checks import STOP_WAIT
+from muster_common.health.checks import STOP_WAIT
 
 _RELOAD = 3.0  # seconds for a supervisor to rewrite a guard
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from datetime import UTC, date, datetime, time, timedelta, timezone
 
 from muster.errors import UsageError
-from muster_common import durations, saved_text
+from muster_common.text import durations, saved_text
 
 _DAY = 86_400  # seconds
 _LONGEST_AGE = 100 * 365 * _DAY

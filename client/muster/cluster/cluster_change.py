@@ -17,7 +17,7 @@ from muster.cluster.trusted import NOTHING, Command, Trusted
 from muster.errors import ClientError
 from muster_api.constants import Work
 from muster_common import process
-from muster_common.health_checks import STOP_WAIT
+from muster_common.health.checks import STOP_WAIT
 from muster_common.pacemaker import live, pcs_patch
 from muster_common.pacemaker.attributes import ACCEPTS_LOSS, ACKNOWLEDGED, LEAVES, REBOOTS
 from muster_common.paths import HELPER_STATE, REMOTE_WITHDRAWN

@@ -7,7 +7,7 @@ from muster.cli.context import Context
 from muster.display.layout import FAINT, STRONG, Screen
 from muster_api.constants import Exit
 from muster_api.json_fields import Document, part, rows, text
-from muster_common import toml_writer
+from muster_common.text import toml_writer
 
 UNSHOWN = ("secret", "token")  # hidden even if musterd ever sent it
 

@@ -14,8 +14,8 @@ from muster.drill.plan import TESTS, Action, Request
 from muster.errors import UsageError
 from muster_api.constants import Exit
 from muster_api.json_fields import Document, text
-from muster_common import health_commands
-from muster_common.health_checks import COMMAND, Target, is_off
+from muster_common.health import commands as health_commands
+from muster_common.health.checks import COMMAND, Target, is_off
 
 EXAMPLE = """example; it exits with 0 if passed, 4 if failed, and 130 if interrupted:
   sudo muster drill --target 60s"""

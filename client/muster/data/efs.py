@@ -10,7 +10,8 @@ from muster.data.model import DataStore, Listing, ReplacedData, Say, Site, Step
 from muster.errors import ClientError
 from muster_api.json_fields import Document, rows, text
 from muster_common.data_directories import MOUNTS, RESTORES
-from muster_common.pacemaker import cluster_state, data_ledger, volume_switches
+from muster_common.pacemaker import cluster_state
+from muster_common.records import data_ledger, volume_switches
 
 _KIND = "efs"
 _RECIPE = 'the commands under "EFS" in docs/backups.md'

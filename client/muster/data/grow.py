@@ -12,7 +12,7 @@ from muster_api.constants import Exit
 from muster_common.aws import volume_changes
 from muster_common.aws.volume_changes import ModificationRefusedError, Shape, VolumeChange
 from muster_common.errors import MusterError
-from muster_common.messages.volume_changes import VOLUME_SHRINKS
+from muster_common.messages.stores.volume_changes import VOLUME_SHRINKS
 
 _DEVICES = ("/dev/sdf", "/dev/sdz")  # the Terraform module's
 

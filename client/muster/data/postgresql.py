@@ -32,9 +32,10 @@ from muster.data.postgresql_results import (
 from muster.data.text import describe_time, format_time
 from muster.errors import ClientError, FailedError, Interrupted
 from muster_api.json_fields import Document, flag, number, rows, text, texts
-from muster_common import polling, postgresql_options
+from muster_common import polling
 from muster_common.aws import imds
 from muster_common.pacemaker import cib_reader
+from muster_common.postgresql import options as postgresql_options
 from muster_common.safety.holds import Action
 
 KIND = "postgresql"

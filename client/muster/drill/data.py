@@ -15,10 +15,10 @@ from muster.drill import continuity, elsewhere, health
 from muster.errors import ClientError
 from muster_common.messages import drill as messages
 from muster_common.messages.message import Problem, Problems
-from muster_common.model import unconfirmed
 from muster_common.model.cluster import ClusterState
-from muster_common.model.local_data import LocalData
 from muster_common.model.placement import ResourceState
+from muster_common.model.reports import unconfirmed
+from muster_common.model.reports.local_data import LocalData
 from muster_common.pacemaker import data_request, kill_request
 from muster_common.pacemaker.data_request import Answer, Reply, Request, Store, Verb
 from muster_common.pacemaker.file_usage import FileUsage

@@ -3,9 +3,9 @@
 from collections.abc import Collection, Iterable, Iterator
 
 from muster_common.messages import drill as messages
-from muster_common.messages.local_data import EVIDENCE, printable
 from muster_common.messages.message import Problem, Problems
-from muster_common.model.local_data import LocalData
+from muster_common.messages.stores.local_data import EVIDENCE, printable
+from muster_common.model.reports.local_data import LocalData
 
 
 def find_errors(reports: Iterable[LocalData], resources: Collection[str]) -> Problems:

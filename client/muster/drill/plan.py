@@ -10,8 +10,8 @@ from muster.cluster.trusted import NOTHING, Trusted
 from muster.drill import elsewhere, health, services
 from muster.drill.services import Probe, Service
 from muster.errors import ClientError
-from muster_common import health_commands
-from muster_common.health_checks import COMMAND, TCP, Target
+from muster_common.health import commands as health_commands
+from muster_common.health.checks import COMMAND, TCP, Target
 from muster_common.messages import drill as messages
 from muster_common.messages.message import Problem, Problems
 from muster_common.model.cluster import ClusterState

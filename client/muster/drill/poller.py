@@ -8,8 +8,9 @@ from contextlib import contextmanager
 
 from muster.drill.outages import Sample
 from muster.drill.services import ADDRESS, NONE, Probe
-from muster_common import health_probes, tcp_probe
-from muster_common.health_checks import COMMAND, TCP, TIMEOUT, Target
+from muster_common import tcp_probe
+from muster_common.health import probes as health_probes
+from muster_common.health.checks import COMMAND, TCP, TIMEOUT, Target
 from muster_common.model.cloud import Contact
 
 _PCSD = 2224  # open between the nodes, at every address of a node

@@ -6,12 +6,13 @@ from dataclasses import dataclass
 from xml.etree.ElementTree import Element
 
 from muster.cluster.trusted import NOTHING, Trusted
-from muster_common import data_directories, postgresql_options
-from muster_common.health_checks import CHECK_AGENT, COMMAND, SERVICE_AGENT, TCP, Target
+from muster_common import data_directories
+from muster_common.health.checks import CHECK_AGENT, COMMAND, SERVICE_AGENT, TCP, Target
 from muster_common.model.cluster import ClusterState
 from muster_common.pacemaker import kill_request, placement
 from muster_common.pacemaker.cib_reader import pairs
 from muster_common.pacemaker.kill_request import agent_of
+from muster_common.postgresql import options as postgresql_options
 
 ADDRESS, NONE = "address", "none"  # kinds of probes, besides those of a health check
 _BALANCER = "ocf:muster:balancer"

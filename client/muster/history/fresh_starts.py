@@ -4,8 +4,8 @@ from collections.abc import Iterator
 from xml.etree.ElementTree import Element
 
 from muster.history.incidents import FRESH, Incident
-from muster_common.messages.data import FRESH_STARTED
-from muster_common.pacemaker import data_ledger
+from muster_common.messages.stores.data import FRESH_STARTED
+from muster_common.records import data_ledger
 
 
 def read(cib: Element) -> Iterator[Incident]:

@@ -13,11 +13,12 @@ from muster.init import base_system, contents, ports, services
 from muster.init.install_script import Script
 from muster.init.package import Package
 from muster.init.services import NGINX, NO_DATA, POSTGRESQL, Service
-from muster_common import health_commands
-from muster_common.messages import check, storage
-from muster_common.messages.fallback import FALLBACK_UNSAFE
+from muster_common.health import commands as health_commands
+from muster_common.messages import check
+from muster_common.messages.cloud.fallback import FALLBACK_UNSAFE
+from muster_common.messages.cloud.zone_loss import FALLBACK_DEFEATED
 from muster_common.messages.services import HEALTH_UNRELIABLE, UNIT_NAMES_FILE
-from muster_common.messages.zone_loss import FALLBACK_DEFEATED
+from muster_common.messages.stores import storage
 
 if TYPE_CHECKING:
     from muster_check.checker import Located, Report

@@ -6,9 +6,9 @@ from pathlib import Path
 
 from muster.init import rhel_postgresql
 from muster.init.ports import TCP, UDP, Ports, choose_checked
-from muster_common import health_checks
+from muster_common.health import checks as health_checks
 from muster_common.pacemaker.attributes import LOG_FILES
-from muster_common.toml_writer import format_value
+from muster_common.text.toml_writer import format_value
 
 NGINX, POSTGRESQL = "nginx", "postgresql"
 NO_DATA = "none"  # in place of a directory

@@ -5,10 +5,11 @@ from xml.etree.ElementTree import Element
 
 from muster.cluster.names import RESOURCES
 from muster.errors import ClientError
-from muster_common import health_checks, postgresql_options
+from muster_common.health import checks as health_checks
 from muster_common.pacemaker.attributes import LOG_FILES
 from muster_common.pacemaker.cib_reader import pairs
 from muster_common.pacemaker.kill_request import agent_of, unit_of
+from muster_common.postgresql import options as postgresql_options
 
 ENGINES = ("docker", "podman")
 _TRIGGERS = ("timer", "socket", "path")  # by default, each starts the service of its own name

@@ -13,11 +13,12 @@ from muster.rotation import tokens
 from muster.rotation.tokens import Tokens
 from muster.spec import spec_file
 from muster_api.json_fields import Document, text
-from muster_common import paths, process, proxies, root_paths, saved_text, toml_text
+from muster_common import paths, process, proxies, root_paths
 from muster_common.corosync import corosync_conf
 from muster_common.paths import TOKEN_FILE
 from muster_common.redaction import redact
-from muster_common.toml_text import section
+from muster_common.text import saved_text, toml_text
+from muster_common.text.toml_text import section
 
 COROSYNC_KEY = Path(paths.COROSYNC_KEY)
 COROSYNC_CONF = Path(paths.COROSYNC_CONF)

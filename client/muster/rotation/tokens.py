@@ -12,7 +12,7 @@ from hashlib import sha256
 
 from muster.errors import ClientError
 from muster_api.json_fields import decode
-from muster_common import saved_text
+from muster_common.text import saved_text
 
 
 @dataclass(frozen=True)

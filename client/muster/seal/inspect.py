@@ -22,9 +22,9 @@ from muster.seal.traces import (
 )
 from muster.seal.tree import Tree
 from muster_api.json_fields import decode, part, rows, text
-from muster_common import toml_text
 from muster_common.corosync import corosync_conf
 from muster_common.paths import COROSYNC_CONF, HOSTS_FILE, RECORD_FILE, SPEC_FILE
+from muster_common.text import toml_text
 
 MARKER = "# muster: members of cluster "  # the line above those that muster-helper adds
 

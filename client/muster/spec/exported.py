@@ -6,7 +6,8 @@ from muster.cluster import root_helper
 from muster.cluster.trusted import Trusted
 from muster.spec import spec_file
 from muster_api.json_fields import Document, part, rows, text
-from muster_common import redaction, toml_writer
+from muster_common import redaction
+from muster_common.text import toml_writer
 
 HEADER = "# Written by `muster adopt`; see docs/configuration.md for every key."
 _SECTIONS = {

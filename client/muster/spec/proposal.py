@@ -17,10 +17,11 @@ from muster.spec import spec_file, spread
 from muster.user_files import read_bounded
 from muster_api.constants import SCHEMA
 from muster_api.json_fields import Document, flag, part, rows, text, texts
-from muster_common import paths, saved_text
+from muster_common import paths
 from muster_common.host import scratch
 from muster_common.model import spec_offer
 from muster_common.pacemaker import live
+from muster_common.text import saved_text
 
 LOCK = f"{paths.HELPER_STATE}/proposal.lock"
 RECORD = paths.RECORD_FILE

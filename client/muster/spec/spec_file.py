@@ -6,7 +6,8 @@ from pathlib import Path
 
 from muster.cluster.trusted import Trusted
 from muster.errors import ClientError, SpecConflictError
-from muster_common import atomic_files, join_spec, toml_text
+from muster_common import atomic_files, join_spec
+from muster_common.text import toml_text
 
 GROUP = "musterd"  # the daemon reads the file through its group
 MODE = 0o640  # it may hold an inline token

@@ -12,10 +12,11 @@ from muster.cluster import cluster_change
 from muster.cluster.programs import pacemaker
 from muster.cluster.trusted import Command
 from muster.errors import ClientError, SpecConflictError, TimedOutError
-from muster_common import polling, toml_text
+from muster_common import polling
 from muster_common.model.spec_offer import ANY, SpecOffer, digest
 from muster_common.pacemaker import cib_reader, crm_mon, live
 from muster_common.pacemaker.attributes import HELD, MISSED, OFFER
+from muster_common.text import toml_text
 
 PATIENCE = 60.0  # seconds; typically a few
 REMOTE_PATIENCE = 30.0  # seconds more for remote nodes; those added by hand never answer

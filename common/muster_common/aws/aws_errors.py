@@ -8,7 +8,7 @@ from collections.abc import Mapping
 
 from muster_common import proxies
 from muster_common.errors import CloudError, CloudErrorKind
-from muster_common.messages import aws as messages
+from muster_common.messages.cloud import aws as messages
 from muster_common.messages.message import Message
 
 DENIED = frozenset({"UnauthorizedOperation", "AccessDenied", "AccessDeniedException"})

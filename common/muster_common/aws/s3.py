@@ -23,8 +23,8 @@ from muster_common.aws import aws_errors, request
 from muster_common.aws.imds import Metadata
 from muster_common.aws.s3_locations import Location
 from muster_common.errors import CloudError, CloudErrorKind
-from muster_common.messages import aws as aws_messages
-from muster_common.messages import backups as messages
+from muster_common.messages.cloud import aws as aws_messages
+from muster_common.messages.stores import backups as messages
 
 MAX_BYTES = 32 * 2**20  # of a response
 ANY_OWNER = "any"

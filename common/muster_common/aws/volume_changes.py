@@ -11,7 +11,7 @@ from typing import Any, Protocol
 
 from muster_common import polling
 from muster_common.errors import MusterError
-from muster_common.messages import volume_changes as messages
+from muster_common.messages.stores import volume_changes as messages
 
 PATIENCE, PAUSE = 300, 2.0  # seconds
 _OPTIONS = {

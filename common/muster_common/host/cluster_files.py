@@ -13,7 +13,7 @@ from muster_common import atomic_files
 from muster_common.corosync import corosync_conf
 from muster_common.host import cluster_mark
 from muster_common.host.paths import Paths
-from muster_common.model.readiness import ClusterFile
+from muster_common.model.reports.readiness import ClusterFile
 
 _HEAD = 16  # bytes by which a truncated key is told from a new one; as many zeros are no chance
 _KEYS = (ClusterFile.COROSYNC_KEY, ClusterFile.PACEMAKER_KEY)

@@ -4,8 +4,8 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from muster_common import data_directories
-from muster_common.messages.data import DIRECTORY_IS_FILE, DIRECTORY_IS_MOUNTED
 from muster_common.messages.message import Problem
+from muster_common.messages.stores.data import DIRECTORY_IS_FILE, DIRECTORY_IS_MOUNTED
 from muster_common.messages.tables.data import DIRECTORY_OF_NODE
 
 

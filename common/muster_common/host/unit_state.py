@@ -4,7 +4,7 @@ import math
 import re
 from pathlib import Path
 
-from muster_common import durations
+from muster_common.text import durations
 
 # muster's agent and Pacemaker's class keep a drop-in here from a unit's start to its stop.
 RUNTIME = Path("/run/systemd/system")

@@ -3,8 +3,8 @@
 import re
 from dataclasses import replace
 
-from muster_common.messages import disk_space, postgresql
 from muster_common.messages.message import Problem
+from muster_common.messages.stores import disk_space, postgresql
 
 _USAGE = "`sudo du -xh -d 2 {mount} | sort -h` shows what uses it"
 _SPACE = {

@@ -7,12 +7,12 @@ from functools import cached_property
 
 from muster_common.messages.message import Problem, Problems
 from muster_common.model.cloud import Instance
-from muster_common.model.local_data import LocalData
 from muster_common.model.placement import ClusterNode, ClusterResource, NodeCondition, Placement
 from muster_common.model.reboot_mark import RebootMark
-from muster_common.model.retries import Retry
+from muster_common.model.reports.local_data import LocalData
+from muster_common.model.reports.retries import Retry
+from muster_common.model.reports.unit_reports import Report
 from muster_common.model.scaling_group import Takeover
-from muster_common.model.unit_reports import Report
 from muster_common.model.work_mark import WorkMark
 
 

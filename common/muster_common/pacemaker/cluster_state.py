@@ -5,8 +5,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from xml.etree.ElementTree import Element
 
-from muster_common.messages import disk_space
-from muster_common.messages.aws import NODE_DRAINED, NODE_TO_DRAIN
+from muster_common.messages.cloud.aws import NODE_DRAINED, NODE_TO_DRAIN
 from muster_common.messages.cluster.running import (
     ALL_STOPPED,
     MOVE_BANS,
@@ -18,7 +17,8 @@ from muster_common.messages.cluster.running import (
     NODE_UNHEALTHY,
 )
 from muster_common.messages.message import Problem
-from muster_common.model import local_data, reboot_mark, retries, unit_reports
+from muster_common.messages.stores import disk_space
+from muster_common.model import reboot_mark
 from muster_common.model.cluster import (
     ClusterState,
     FailCount,
@@ -29,6 +29,7 @@ from muster_common.model.cluster import (
 )
 from muster_common.model.placement import INFINITY, NodeCondition
 from muster_common.model.reboot_mark import RebootMark, Stage
+from muster_common.model.reports import local_data, retries, unit_reports
 from muster_common.model.scaling_group import Takeover
 from muster_common.model.work_mark import WORKS, WorkMark
 from muster_common.pacemaker import crm_mon, failed_actions, fallback

@@ -7,7 +7,7 @@ from dataclasses import asdict, dataclass
 
 from muster_common.messages.message import Problem
 from muster_common.pacemaker import kill_request
-from muster_common.pacemaker.data_ledger import Binding
+from muster_common.records.data_ledger import Binding
 
 PATIENCE = 20  # seconds for the agent's answer
 

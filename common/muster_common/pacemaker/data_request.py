@@ -11,9 +11,9 @@ from typing import NamedTuple
 from urllib.parse import quote, unquote
 from xml.etree.ElementTree import Element
 
-from muster_common import postgresql_options
 from muster_common.pacemaker import crm_mon, file_usage, kill_request
 from muster_common.pacemaker.cib_reader import pairs
+from muster_common.postgresql import options as postgresql_options
 
 FILESYSTEM = "ocf:heartbeat:Filesystem"
 FILE = ".muster-drill"  # not a directory, which MariaDB would take for a database

@@ -2,7 +2,7 @@
 
 from typing import TYPE_CHECKING
 
-from muster_common.model import retries
+from muster_common.model.reports import retries
 from muster_common.pacemaker import crm_mon
 from muster_common.pacemaker.attributes import RETRIES
 from muster_common.pacemaker.crm_mon import FailedAction

@@ -8,8 +8,8 @@ import re
 from collections.abc import Iterable, Iterator
 from xml.etree.ElementTree import Element
 
-from muster_common import durations
 from muster_common.pacemaker.values import is_false
+from muster_common.text import durations
 
 _SETS = ("meta_attributes", "instance_attributes")
 _RESOURCES = {"primitive", "group", "clone", "master", "bundle"}

@@ -7,8 +7,8 @@ from collections.abc import Mapping, Sequence
 from enum import StrEnum
 from typing import Any, NamedTuple
 
-from muster_common.model import unit_reports
-from muster_common.model.local_data import LocalData, parse_attributes
+from muster_common.model.reports import unit_reports
+from muster_common.model.reports.local_data import LocalData, parse_attributes
 
 PACKED = r"[\w=-]*"  # nothing that attrd_updater would escape, or systemd expand
 

@@ -6,7 +6,7 @@ The request names a resource. The member finds that resource's processes in its 
 from typing import NamedTuple
 from xml.etree.ElementTree import Element
 
-from muster_common import health_checks
+from muster_common.health import checks as health_checks
 from muster_common.pacemaker.cib_reader import pairs
 
 VALID = 40  # seconds; the supervisor looks every ten

@@ -93,7 +93,7 @@ class Keeper:
 
     def _record_overrides(self, found: Revision) -> bool:
         """Add the volumes that the spec has named since a restore. Return True after a write."""
-        from muster_common.pacemaker import volume_switches  # most clusters have no such record
+        from muster_common.records import volume_switches  # most clusters have no such record
 
         entries = tuple(Entry(x, x, y) for x, y in volume_switches.find_overrides(self.cib).items())
         return bool(entries) and self._put(found, found._replace(entries=entries))

@@ -32,7 +32,7 @@ def put(revision: Revision, condition: str = "true()") -> live.Command:
 
 def restore_volumes(cib: Element, found: Revision, copy: Revision) -> list[live.Command]:
     """Undo what else has come back with older volume switches: devices, and withdrawn entries."""
-    from muster_common.pacemaker import volume_switches  # a database's agent does not need it
+    from muster_common.records import volume_switches  # a database's agent does not need it
 
     wanted, condition = deepcopy(cib), has_stamp(found)
     former, current = (

@@ -3,10 +3,10 @@
 from collections.abc import Collection, Iterable
 from xml.etree.ElementTree import Element
 
-from muster_common.messages import local_data as messages
 from muster_common.messages.message import Problem
-from muster_common.model.local_data import Cause, LocalData, parse_attributes
+from muster_common.messages.stores import local_data as messages
 from muster_common.model.placement import ClusterResource
+from muster_common.model.reports.local_data import Cause, LocalData, parse_attributes
 from muster_common.pacemaker.cib_reader import pairs
 from muster_common.pacemaker.transition import Action
 from muster_common.safety import moves

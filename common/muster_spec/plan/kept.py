@@ -5,9 +5,9 @@ Most cannot change without a restart, and a faster monitor of a unit would fail 
 cluster's agents updates them.
 """
 
-from muster_common.durations import milliseconds
-from muster_common.health_checks import SERVICE_AGENT
+from muster_common.health.checks import SERVICE_AGENT
 from muster_common.model.config_diff import Owner, Part, Place
+from muster_common.text.durations import milliseconds
 from muster_spec.cib.operations import options_of
 from muster_spec.spec.resources import is_unit
 from muster_spec.tables.addresses.base import GUARD, UNGUARDED_OPERATIONS, address_owners

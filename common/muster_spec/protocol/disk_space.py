@@ -6,7 +6,7 @@ from typing import Annotated
 
 from pydantic import Field
 
-from muster_common.model.disks import Filesystem, shortages
+from muster_common.model.reports.disks import Filesystem, shortages
 from muster_spec.spec.bounds import Word
 
 

@@ -4,8 +4,8 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any
 
-from muster_common import postgresql_settings
-from muster_common.postgresql_options import AGENT, NO_SECRET
+from muster_common.postgresql import settings as postgresql_settings
+from muster_common.postgresql.options import AGENT, NO_SECRET
 from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
 

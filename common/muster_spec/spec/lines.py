@@ -4,8 +4,8 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 
-from muster_common import toml_text
-from muster_common.toml_text import folded
+from muster_common.text import toml_text
+from muster_common.text.toml_text import folded
 from muster_spec.spec.property_names import NEW_NAMES
 
 Lines = Mapping[str, int]

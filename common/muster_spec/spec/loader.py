@@ -19,7 +19,7 @@ from typing import Any, cast
 
 from pydantic import ValidationError
 
-from muster_common import paths, redaction, saved_text, toml_text
+from muster_common import paths, redaction
 from muster_common.errors import NoClusterError, SettingsError
 from muster_common.messages import spec as messages
 from muster_common.messages import user_data as of_user_data
@@ -30,6 +30,7 @@ from muster_common.messages.values import (
     NUMBER_ROUNDED,
     SPEC_OVER_LIMIT,
 )
+from muster_common.text import saved_text, toml_text
 from muster_spec.shapes import adapter
 from muster_spec.spec import agent_sets, database_options, mistakes, option_values, service_mistakes
 from muster_spec.spec.addresses import ALLOCATE, Address

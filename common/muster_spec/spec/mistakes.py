@@ -11,10 +11,11 @@ from typing import Any
 from pydantic import ValidationError
 from pydantic_core import ErrorDetails
 
-from muster_common import redaction, saved_text
+from muster_common import redaction
 from muster_common.messages import spec as messages
 from muster_common.messages.message import Problem
-from muster_common.toml_text import folded
+from muster_common.text import saved_text
+from muster_common.text.toml_text import folded
 from muster_spec.spec.addresses import KINDS
 from muster_spec.spec.spelling import Path, known_keys
 from muster_spec.spec.values import MEANT

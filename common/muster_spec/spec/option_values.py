@@ -11,10 +11,11 @@ from dataclasses import replace
 from difflib import get_close_matches
 from typing import Any, TypeVar
 
-from muster_common import durations, redaction, saved_text
+from muster_common import redaction
 from muster_common.messages import values as messages
 from muster_common.messages.message import Problem, Problems
-from muster_common.toml_text import folded
+from muster_common.text import durations, saved_text
+from muster_common.text.toml_text import folded
 from muster_spec.spec import rule_values, vocabulary
 from muster_spec.spec.constraints import Location
 from muster_spec.spec.resources import Bundle, Group, Resource

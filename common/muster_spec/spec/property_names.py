@@ -4,7 +4,7 @@ muster accepts both names and writes the former one, which every supported Pacem
 cluster has both, Pacemaker 3.0.2 uses the new one.
 """
 
-from muster_common.toml_text import folded
+from muster_common.text.toml_text import folded
 
 FORMER_NAMES = {
     "fencing-action": "stonith-action",

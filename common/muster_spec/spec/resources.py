@@ -6,7 +6,7 @@ from typing import Annotated, ClassVar
 
 from pydantic import ConfigDict, Field
 
-from muster_common.health_checks import is_off
+from muster_common.health.checks import is_off
 from muster_spec.spec.values import STRICT, CibId, Options, Scalar, text
 
 Utilization = dict[str, Annotated[int, Field(ge=0)]]

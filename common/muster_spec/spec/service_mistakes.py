@@ -8,8 +8,9 @@ from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import replace
 
-from muster_common import health_commands, redaction
-from muster_common.health_checks import COMMAND, Target
+from muster_common import redaction
+from muster_common.health import commands as health_commands
+from muster_common.health.checks import COMMAND, Target
 from muster_common.messages import services as messages
 from muster_common.messages.message import Problem
 from muster_spec.spec.resources import Resource

@@ -15,8 +15,8 @@ from ipaddress import IPv4Address
 from types import UnionType
 from typing import Annotated, Any, Literal, Union, get_args, get_origin, get_type_hints
 
-from muster_common import durations, saved_text, sizes
-from muster_common.toml_text import WrittenFloat, folded
+from muster_common.text import durations, saved_text, sizes
+from muster_common.text.toml_text import WrittenFloat, folded
 from muster_spec.spec import database_options
 from muster_spec.spec.property_names import former_name
 from muster_spec.spec.schema import Spec

@@ -6,11 +6,11 @@ from typing import Any
 
 from pydantic import ValidationError
 
-from muster_common import saved_text
 from muster_common.errors import SettingsError
 from muster_common.messages import spec as messages
 from muster_common.messages.message import Problems
 from muster_common.messages.values import TAG_MISSPELLED
+from muster_common.text import saved_text
 from muster_spec.shapes import adapter
 from muster_spec.spec import mistakes
 from muster_spec.spec.schema import Tags

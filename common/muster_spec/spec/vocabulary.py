@@ -8,9 +8,9 @@ import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
-from muster_common import durations
 from muster_common.pacemaker.values import parse_boolean
-from muster_common.toml_text import folded
+from muster_common.text import durations
+from muster_common.text.toml_text import folded
 from muster_spec.spec.spelling import SYNONYMS
 from muster_spec.spec.values import CIB_ID, Scalar
 

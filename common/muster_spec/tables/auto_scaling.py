@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from muster_common.messages.auto_scaling import SPEC_CONFLICT
+from muster_common.messages.cloud.auto_scaling import SPEC_CONFLICT
 from muster_common.messages.message import Problem
 from muster_spec.spec.schema import DiscoverySource, Spec
 from muster_spec.tables.checks import at

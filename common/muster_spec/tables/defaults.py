@@ -3,7 +3,7 @@
 from collections.abc import Collection, Iterable, Iterator
 from xml.etree.ElementTree import Element
 
-from muster_common.messages.fallback import SWITCH_NOT_SETTABLE
+from muster_common.messages.cloud.fallback import SWITCH_NOT_SETTABLE
 from muster_common.messages.message import Problem
 from muster_common.messages.tables.defaults import DEFAULT_NOT_SETTABLE
 from muster_common.model.config_diff import Owner, PcsCommand, Place

@@ -13,7 +13,12 @@ from muster_common import address_options, polling
 from muster_common.address_options import Address
 from muster_common.aws.imds import Metadata
 from muster_common.errors import AgentError
-from muster_common.messages.aws import AWS_SERVICE_FAILED, REFUSED, ROUTE_TABLE_MISSING, THROTTLED
+from muster_common.messages.cloud.aws import (
+    AWS_SERVICE_FAILED,
+    REFUSED,
+    ROUTE_TABLE_MISSING,
+    THROTTLED,
+)
 from muster_common.messages.cluster import running as messages
 from muster_common.messages.message import Message
 

@@ -119,7 +119,7 @@ def _monitor(known: Redirects) -> int:
 
 def _fail(error: OSError | None) -> int:
     """Report an error of nftables, or else invalid options."""
-    from muster_common.messages import balancers as messages
+    from muster_common.messages.cloud import balancers as messages
 
     if error is None:
         problem = messages.BALANCER_OPTION_INVALID(resource=ocf.resource())

@@ -58,7 +58,7 @@ def _change(action: str, started: Path) -> int:
     from muster_agent import optional_work
     from muster_agent.data import disk, records
     from muster_common.errors import AgentError
-    from muster_common.messages.data import PREPARATION_FAILED
+    from muster_common.messages.stores.data import PREPARATION_FAILED
 
     device, deadline = ocf.parameter("device"), time.monotonic() + ocf.seconds("timeout", 60)
     isolated = started.with_suffix(".isolated")
@@ -119,7 +119,7 @@ def _create_directory() -> "Directory":
 
     from muster_agent.data import history, ledger
     from muster_agent.data.directory import Directory
-    from muster_common.pacemaker.data_ledger import Binding
+    from muster_common.records.data_ledger import Binding
 
     binding = Binding.of_options({name: ocf.parameter(name) for name in Binding.__annotations__})
     read_cib = cache(ledger.read_cib)

@@ -12,10 +12,10 @@ from muster_agent.data import likeness, record
 from muster_agent.data.likeness import Names
 from muster_agent.data.record import AT_STOP, Record
 from muster_common.data_directories import RESTORES, has_visible_entry, list_entries
-from muster_common.messages import data as messages
 from muster_common.messages.message import Message, Problem
-from muster_common.pacemaker import data_ledger
-from muster_common.pacemaker.data_ledger import Binding, LedgerEntry
+from muster_common.messages.stores import data as messages
+from muster_common.records import data_ledger
+from muster_common.records.data_ledger import Binding, LedgerEntry
 
 _COMPARED = 500_000  # entries; a copy lists them in another order than the original
 _REPLACED = "the store's earlier volume or file system"

@@ -29,10 +29,11 @@ from muster_agent.data.record import AT_STOP, Record
 from muster_common import atomic_files, data_directories, process
 from muster_common.errors import AgentError
 from muster_common.host import mount_points, mounts
-from muster_common.messages import data as messages
 from muster_common.messages.message import Problem
-from muster_common.pacemaker import data_ledger, data_request
-from muster_common.pacemaker.data_ledger import Binding, LedgerEntry
+from muster_common.messages.stores import data as messages
+from muster_common.pacemaker import data_request
+from muster_common.records import data_ledger
+from muster_common.records.data_ledger import Binding, LedgerEntry
 
 FSTAB = Path("/etc/fstab")
 _RELABEL = 30.0  # seconds

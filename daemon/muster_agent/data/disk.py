@@ -9,8 +9,8 @@ from muster_agent import ocf
 from muster_common import polling, process
 from muster_common.data_directories import FILE_SYSTEMS
 from muster_common.errors import AgentError
-from muster_common.messages import data as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.stores import data as messages
 
 BLKID = "/sbin/blkid"
 FORMAT = "/usr/libexec/muster/muster-format-disk"

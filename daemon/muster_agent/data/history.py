@@ -7,7 +7,7 @@ from xml.etree import ElementTree
 
 from muster_agent.cluster import TOOLS
 from muster_common import process
-from muster_common.model.local_data import OF_MOUNTS, LocalData
+from muster_common.model.reports.local_data import OF_MOUNTS, LocalData
 from muster_common.pacemaker import live
 from muster_common.safety import local_data
 

@@ -12,10 +12,11 @@ from muster_agent import cluster, ocf
 from muster_agent.data import history, record
 from muster_common import process
 from muster_common.data_directories import COPY_SUFFIX
-from muster_common.messages import data as messages
 from muster_common.messages.message import Problem
-from muster_common.pacemaker import data_ledger, live, pcs_patch
-from muster_common.pacemaker.data_ledger import Binding
+from muster_common.messages.stores import data as messages
+from muster_common.pacemaker import live, pcs_patch
+from muster_common.records import data_ledger
+from muster_common.records.data_ledger import Binding
 
 _TIMEOUT = 10.0  # seconds
 

@@ -8,9 +8,10 @@ from muster_agent.cluster import TOOLS
 from muster_agent.data import likeness, records
 from muster_agent.data.record import Record
 from muster_common import process
-from muster_common.pacemaker import data_ledger, live
+from muster_common.pacemaker import live
 from muster_common.pacemaker.attributes import DATA_LEDGER
-from muster_common.pacemaker.data_ledger import Binding, FreshStart, LedgerEntry
+from muster_common.records import data_ledger
+from muster_common.records.data_ledger import Binding, FreshStart, LedgerEntry
 
 _TIMEOUT = 10.0  # seconds
 _ATTEMPTS = 3

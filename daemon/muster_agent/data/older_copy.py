@@ -15,10 +15,11 @@ from muster_agent import ocf
 from muster_agent.cluster import TOOLS
 from muster_agent.data.record import Record
 from muster_common import process
-from muster_common.model import unit_reports
-from muster_common.pacemaker import live, volume_switches
+from muster_common.model.reports import unit_reports
+from muster_common.pacemaker import live
 from muster_common.pacemaker.attributes import OLDER_COPY
-from muster_common.pacemaker.data_ledger import Binding
+from muster_common.records import volume_switches
+from muster_common.records.data_ledger import Binding
 
 _TIMEOUT = 5.0  # seconds
 _RESTORE = 3600.0  # seconds from a restore's commit to the end of the stop that it causes

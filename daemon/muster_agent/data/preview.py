@@ -11,12 +11,13 @@ from xml.etree.ElementTree import Element
 from muster_agent.data import continuity, history
 from muster_agent.data.directory import Directory
 from muster_common import process
-from muster_common.messages.data import PREPARATION_FAILED
 from muster_common.messages.message import Problem
-from muster_common.pacemaker import data_ledger, live
+from muster_common.messages.stores.data import PREPARATION_FAILED
+from muster_common.pacemaker import live
 from muster_common.pacemaker.attributes import STORE_REPLY
-from muster_common.pacemaker.data_ledger import Binding, LedgerEntry
 from muster_common.pacemaker.data_query import StoreQuery, StoreReply
+from muster_common.records import data_ledger
+from muster_common.records.data_ledger import Binding, LedgerEntry
 
 _TIMEOUT = 10.0  # seconds
 

@@ -10,9 +10,10 @@ from muster_agent.cluster import TOOLS
 from muster_common import nvme, process
 from muster_common.errors import AgentError
 from muster_common.host.runner import RunResult
-from muster_common.messages.data import VOLUME_REPLACED
-from muster_common.pacemaker import live, volume_switches
+from muster_common.messages.stores.data import VOLUME_REPLACED
+from muster_common.pacemaker import live
 from muster_common.pacemaker.attributes import VOLUME_SWITCHES
+from muster_common.records import volume_switches
 from muster_common.records.keeper import Keeper
 from muster_common.records.revision import Revision
 

@@ -16,7 +16,7 @@ from muster_common import paths, polling
 from muster_common.aws.imds import Metadata
 from muster_common.errors import AgentError
 from muster_common.fence_options import Options, from_lines, validate
-from muster_common.messages.fence_agent import FENCE_NO_METADATA
+from muster_common.messages.cloud.fence_agent import FENCE_NO_METADATA
 
 _SUCCESS, _FAILURE, _IS_OFF = 0, 1, 2
 _PAUSE = 0.5  # seconds between requests to instance metadata

@@ -15,9 +15,10 @@ from muster_common.host.channel import Channel
 from muster_common.host.runner import Runner
 from muster_common.model import fence_exchange
 from muster_common.model.fence_exchange import Request
-from muster_common.pacemaker import cib_reader, commit_fence, fallback, live
+from muster_common.pacemaker import cib_reader, fallback, live
 from muster_common.pacemaker.attributes import COMMITS_FENCED, REPLICATION
 from muster_common.pacemaker.values import is_true
+from muster_common.safety import commit_fence
 
 # All in seconds.
 _TOOL = 5.0

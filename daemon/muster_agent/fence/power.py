@@ -19,8 +19,8 @@ from muster_agent.ec2 import Ec2, Ec2Error
 from muster_agent.fence.attempts import Attempts
 from muster_common.errors import AgentError
 from muster_common.fence_options import Options
-from muster_common.messages import aws
-from muster_common.messages import fence_agent as messages
+from muster_common.messages.cloud import aws
+from muster_common.messages.cloud import fence_agent as messages
 
 OFF = frozenset({"stopped", "terminated"})
 _UP = frozenset({"pending", "running"})

@@ -6,7 +6,7 @@ from muster_agent import ocf
 
 TYPE_CHECKING = False  # typing's own constant would delay a prepared action
 if TYPE_CHECKING:
-    from muster_common.postgresql_options import OptionError, Options
+    from muster_common.postgresql.options import OptionError, Options
 
 _ACTIONS = ("start", "stop", "monitor", "promote", "demote", "notify")
 
@@ -66,9 +66,9 @@ def _perform(action: str) -> int:
     from muster_agent.postgresql.actions import Instance
     from muster_agent.postgresql.programs import StepError
     from muster_agent.postgresql.server import Server
-    from muster_common import postgresql_options
     from muster_common.errors import AgentError
-    from muster_common.messages import postgresql as messages
+    from muster_common.messages.stores import postgresql as messages
+    from muster_common.postgresql import options as postgresql_options
 
     resource = _get_resource()
     given = {name: ocf.parameter(name) for name in postgresql_options.NAMES}
@@ -109,7 +109,7 @@ def usable_options(
     Also return the first error, and whether a default stands in that is unsafe to start with.
     What runs must be found and stopped in any case, or the node is fenced.
     """
-    from muster_common import postgresql_options
+    from muster_common.postgresql import options as postgresql_options
 
     values, first, is_guessed = dict(given), None, False
     while True:

@@ -16,8 +16,8 @@ from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rules import LAG_STEPS, MAX_LAG
 from muster_agent.postgresql.server import SOCKETS, Server, read_key_version
 from muster_common.errors import AgentError
-from muster_common.messages import postgresql as messages
-from muster_common.postgresql_options import OptionError, digest
+from muster_common.messages.stores import postgresql as messages
+from muster_common.postgresql.options import OptionError, digest
 
 # The role, and a text that changes when a job has something to do.
 _MONITOR = f"""SELECT pg_is_in_recovery(), CASE WHEN pg_is_in_recovery()

@@ -15,7 +15,7 @@ from muster_agent.postgresql.jobs import Stamp, Task
 from muster_agent.postgresql.modes import Mode
 from muster_agent.postgresql.programs import Job
 from muster_agent.postgresql.runtime import Runtime
-from muster_common.postgresql_options import ELECTED, PROMOTED
+from muster_common.postgresql.options import ELECTED, PROMOTED
 
 _CHANGING, _UNRESPONSIVE, _YIELDING = "changing", "unresponsive", "yielding"
 _FOLLOWING, _JOINER = "following", "joiner"

@@ -1,6 +1,6 @@
 """The agent's metadata, as `pcs resource describe` shows it."""
 
-from muster_common import postgresql_options as defaults
+from muster_common.postgresql import options as defaults
 
 _PARAMETER = """\
 <parameter name="{name}" reloadable="{reloadable:d}">

@@ -9,11 +9,10 @@ from muster_agent import cluster
 from muster_agent.postgresql import programs
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rules import Record
-from muster_common import durations
 from muster_common.host.paths import Paths
 from muster_common.host.runner import ENVIRONMENT, RunResult
 from muster_common.messages.message import Message
-from muster_common.pacemaker import attributes, cib_reader, commit_fence, live, placeholder
+from muster_common.pacemaker import attributes, cib_reader, live, placeholder
 from muster_common.pacemaker.attributes import REPORT_PREFIX, SCORE_PREFIX
 from muster_common.pacemaker.status_writes import make_placeholder, merge_if
 from muster_common.pacemaker.values import is_false, is_true
@@ -23,6 +22,8 @@ from muster_common.records.revision import Entry, Revision
 from muster_common.records.snapshot import Snapshot
 from muster_common.redaction import redact
 from muster_common.replicas.model import TOPIC
+from muster_common.safety import commit_fence
+from muster_common.text import durations
 
 PRIMARY, VOTER, NEVER = "1001", "1000", "-INFINITY"  # promotion scores
 # Prefixes of node attributes; the resource's id follows.

@@ -16,8 +16,8 @@ from muster_agent.postgresql.replication import voting
 from muster_agent.postgresql.rules import Record, Voters
 from muster_agent.postgresql.server import ROLE, Server
 from muster_agent.postgresql.settings import application, configuration, secret
-from muster_common.messages import postgresql as messages
-from muster_common.postgresql_options import secret_name
+from muster_common.messages.stores import postgresql as messages
+from muster_common.postgresql.options import secret_name
 
 _RELOAD = 1.0  # seconds for every server process to read a changed setting
 _BLOCKED = 10.0  # seconds without a standby after which blocked commits are reported

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from muster_agent.postgresql import programs
 from muster_agent.postgresql.programs import StepError
-from muster_common.postgresql_options import PORT
+from muster_common.postgresql.options import PORT
 
 ENFORCE = Path("/sys/fs/selinux/enforce")
 _ATTRIBUTE = "security.selinux"

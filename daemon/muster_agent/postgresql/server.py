@@ -14,9 +14,9 @@ from muster_agent.postgresql.markers import Markers
 from muster_agent.postgresql.programs import StepError, as_postgres, output
 from muster_agent.postgresql.rules import Position, Standby, parse_lsn
 from muster_agent.postgresql.runtime import Runtime
-from muster_common import postgresql_options
 from muster_common.host import agent_programs
-from muster_common.postgresql_options import Options
+from muster_common.postgresql import options as postgresql_options
+from muster_common.postgresql.options import Options
 
 if TYPE_CHECKING:
     from muster_agent.postgresql.pacemaker import Pacemaker

@@ -30,7 +30,7 @@ from muster_agent.postgresql.rules import Position, Record
 from muster_agent.postgresql.scores import Fitness
 from muster_agent.postgresql.server import Server, State
 from muster_agent.postgresql.settings import configuration, secret, startup
-from muster_common.messages import postgresql as messages
+from muster_common.messages.stores import postgresql as messages
 from muster_common.pacemaker.attributes import WAL_END
 
 _BRISK = 20.0  # seconds for which the job polls quickly, and reports no obstacle

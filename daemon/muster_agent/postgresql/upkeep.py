@@ -10,8 +10,8 @@ from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.replication import slots
 from muster_agent.postgresql.restore import copies, restoration
 from muster_agent.postgresql.server import Server
-from muster_common.messages import postgresql as messages
-from muster_common.postgresql_options import BACKUP_TOPIC, DAMAGE_TOPIC
+from muster_common.messages.stores import postgresql as messages
+from muster_common.postgresql.options import BACKUP_TOPIC, DAMAGE_TOPIC
 
 _IDLE, _BUSY = 20.0, 3.0  # seconds until the next run
 _BUSY_BYTES = 16 << 20  # of WAL since the last run

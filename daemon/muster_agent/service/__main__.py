@@ -10,7 +10,7 @@ import time
 
 from muster_agent import ocf
 from muster_agent.service.check import Check, Results, number
-from muster_common import health_checks
+from muster_common.health import checks as health_checks
 
 _ACTIONS = ("start", "stop", "monitor", "reload-agent", "validate-all", "meta-data", "usage")
 _MARGIN = 3.0  # seconds before Pacemaker's timeout, which would lose the reason of a failure

@@ -4,8 +4,9 @@ import os
 import time
 
 from muster_agent import ocf
-from muster_common import health_checks, health_probes
-from muster_common.health_checks import Target
+from muster_common.health import checks as health_checks
+from muster_common.health import probes as health_probes
+from muster_common.health.checks import Target
 
 _PAUSE = 1.0  # seconds
 _PATIENCE, _PATIENCE_FACTOR = 10.0, 3  # a patient check's least seconds, and multiple of `timeout`

@@ -8,8 +8,8 @@ from muster_agent import disabled_data, ocf
 from muster_common import data_directories
 from muster_common.errors import AgentError
 from muster_common.host import mounts, unit_state
-from muster_common.messages.data import UNIT_LACKS_FILES, UNIT_LACKS_MOUNT
 from muster_common.messages.message import Problem
+from muster_common.messages.stores.data import UNIT_LACKS_FILES, UNIT_LACKS_MOUNT
 
 RELEASE = 15.0  # seconds; the supervisor follows the CIB every ten
 _POLL = 0.25

@@ -10,8 +10,8 @@ from pathlib import Path
 
 from muster_agent import cluster, ocf
 from muster_common.host import unit_state
-from muster_common.model import unit_reports
-from muster_common.model.unit_reports import Report
+from muster_common.model.reports import unit_reports
+from muster_common.model.reports.unit_reports import Report
 from muster_common.pacemaker.attributes import KILLS
 
 _PATIENCE = 1.0  # seconds

@@ -1,6 +1,6 @@
 """The agents' metadata, as `pcs resource describe` shows it."""
 
-from muster_common import health_checks as defaults
+from muster_common.health import checks as defaults
 
 _AGENT = """\
 <?xml version="1.0"?>

@@ -10,15 +10,16 @@ from muster_agent.service import guard, restarts
 from muster_agent.service.check import Check, Results, number
 from muster_agent.service.record import record_path
 from muster_agent.service.systemd import Unit
-from muster_common import health_checks, polling
+from muster_common import polling
 from muster_common.errors import AgentError
+from muster_common.health import checks as health_checks
 from muster_common.host import launchers, processes
 from muster_common.host.processes import Process
 from muster_common.host.unit_state import State
 from muster_common.host.unit_work import Work
 from muster_common.messages import services as messages
 from muster_common.messages.units import STOP_UNPROVEN
-from muster_common.model.kill_causes import Kill
+from muster_common.model.reports.kill_causes import Kill
 
 _QUEUED = 1.0  # seconds after which a stop checks whether its job has begun
 _KILL_TIME = 5.0  # seconds before the deadline at which a stop turns to SIGKILL

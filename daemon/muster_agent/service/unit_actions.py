@@ -10,7 +10,7 @@ from muster_agent.service.check import Check, Results, number
 from muster_agent.service.record import record_path
 from muster_agent.service.systemd import Unit
 from muster_common.errors import AgentError
-from muster_common.health_checks import START_TIMEOUT, UNIT_TIMEOUT
+from muster_common.health.checks import START_TIMEOUT, UNIT_TIMEOUT
 from muster_common.host import launchers, package_locks
 from muster_common.host.unit_state import State
 from muster_common.host.unit_work import Work

@@ -8,7 +8,7 @@ from muster_agent.watchdog.corosync import Connection
 from muster_agent.watchdog.files import Files
 from muster_common.errors import MusterError
 from muster_common.host.paths import Paths
-from muster_common.messages.fallback import FILE_UNUSABLE, RECORD_AWAITS_MAJORITY
+from muster_common.messages.cloud.fallback import FILE_UNUSABLE, RECORD_AWAITS_MAJORITY
 
 _VERBS = ("feed", "prepare", "reconcile", "before-start", "before-stop", "after-stop", "release")
 

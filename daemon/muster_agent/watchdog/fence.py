@@ -16,7 +16,7 @@ from muster_common.errors import AgentError, MusterError
 from muster_common.host.paths import Paths
 from muster_common.host.runner import HardenedRunner, Runner
 from muster_common.lease import Fence
-from muster_common.messages.fallback import FILE_UNUSABLE, NOT_ASSUMED
+from muster_common.messages.cloud.fallback import FILE_UNUSABLE, NOT_ASSUMED
 from muster_common.pacemaker import fallback, live
 from muster_common.pacemaker.attributes import ASSUMED, NOT_ASSUMED_AT
 

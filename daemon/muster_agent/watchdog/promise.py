@@ -21,7 +21,7 @@ from muster_common.errors import AgentError, HelperError, MusterError
 from muster_common.host.runner import Runner, require_success
 from muster_common.host.systemd import PACEMAKER, WATCHDOG
 from muster_common.lease import Disarming, Probe, Terms
-from muster_common.messages import fallback as messages
+from muster_common.messages.cloud import fallback as messages
 from muster_common.messages.cluster.running import COMMAND_FAILED
 from muster_common.pacemaker import fallback, live
 from muster_common.pacemaker.attributes import ARMED, UNARMED

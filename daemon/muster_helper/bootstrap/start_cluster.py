@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from muster_common.corosync import corosync_conf
 from muster_common.errors import SettingsError
-from muster_common.health_checks import unit_name
+from muster_common.health.checks import unit_name
 from muster_common.host import cluster_mark, systemd
 from muster_common.messages.cluster.files import AUTHKEY_BROKEN
 from muster_common.messages.host import SERVICE_MASKED

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from muster_common.health_checks import unit_name
+from muster_common.health.checks import unit_name
 from muster_common.host import systemd
 from muster_common.messages.host import (
     AGENT_AMBIGUOUS,

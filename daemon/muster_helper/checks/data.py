@@ -4,12 +4,13 @@ from collections.abc import Iterator
 from xml.etree.ElementTree import Element
 
 from muster_common import data_directories, nvme
-from muster_common.messages.data import DIRECTORY_IS_FILE, DIRECTORY_IS_MOUNTED
 from muster_common.messages.message import Problem
-from muster_common.messages.restore_points import NEW_VOLUME_UNSEEN
+from muster_common.messages.stores.data import DIRECTORY_IS_FILE, DIRECTORY_IS_MOUNTED
+from muster_common.messages.stores.restore_points import NEW_VOLUME_UNSEEN
 from muster_common.messages.tables.data import DATA_MOVES, DEVICE_TAKEN, DISK_NOT_ATTACHED
-from muster_common.pacemaker import cib_reader, volume_switches
+from muster_common.pacemaker import cib_reader
 from muster_common.pacemaker.kill_request import agent_of
+from muster_common.records import volume_switches
 from muster_helper.system.node import Host
 from muster_spec.spec.schema import Spec
 from muster_spec.tables import shared_disks

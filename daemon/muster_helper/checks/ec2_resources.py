@@ -14,7 +14,7 @@ from muster_common.messages.cluster.running import (
     EC2_RESOURCE_MISSING,
     EC2_RESOURCE_SHARED,
 )
-from muster_common.pacemaker import volume_switches
+from muster_common.records import volume_switches
 from muster_helper.checks.guards import refuse
 from muster_helper.system.ec2_instance import Owned
 from muster_helper.system.node import Host

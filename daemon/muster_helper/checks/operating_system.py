@@ -9,7 +9,7 @@ from muster_common.host import systemd, time_scale
 from muster_common.host.systemd import Unit
 from muster_common.messages import monitoring as messages
 from muster_common.messages.message import Problem, Problems
-from muster_common.model.monitoring import REPORT_FILE, MonitorReport
+from muster_common.model.reports.monitoring import REPORT_FILE, MonitorReport
 from muster_common.paths import TIME_SCALE_FILE
 from muster_helper.checks import packages
 from muster_helper.system.node import Host

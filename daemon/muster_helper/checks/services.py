@@ -3,7 +3,8 @@
 from collections.abc import Iterator
 from xml.etree.ElementTree import Element
 
-from muster_common import health_checks, health_commands
+from muster_common.health import checks as health_checks
+from muster_common.health import commands as health_commands
 from muster_common.host import programs
 from muster_common.messages.message import Problem, Severity
 from muster_common.messages.services import HEALTH_CANNOT_PASS, HEALTH_PROGRAM_MISSING

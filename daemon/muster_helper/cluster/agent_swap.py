@@ -9,7 +9,7 @@ from copy import deepcopy
 from dataclasses import dataclass, replace
 from xml.etree.ElementTree import Element, SubElement
 
-from muster_common.health_checks import SERVICE_AGENT, unit_name
+from muster_common.health.checks import SERVICE_AGENT, unit_name
 from muster_common.model.config_diff import Difference, PlannedCommand
 from muster_common.pacemaker import cib_reader
 from muster_common.pacemaker.live import Command, refresh, replace_from_input, set_property

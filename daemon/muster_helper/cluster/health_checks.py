@@ -3,7 +3,7 @@
 from contextlib import suppress
 from xml.etree.ElementTree import Element, ParseError, fromstring
 
-from muster_common.health_checks import Target, is_off
+from muster_common.health.checks import Target, is_off
 from muster_common.pacemaker import cib_reader
 from muster_helper.system.node import Host
 

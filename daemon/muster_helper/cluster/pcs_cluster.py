@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from xml.etree.ElementTree import Element
 
 from muster_common.errors import HelperError
-from muster_common.health_checks import STOP_WAIT
+from muster_common.health.checks import STOP_WAIT
 from muster_common.host.runner import require_success
 from muster_common.messages.cluster.maintenance import NODE_NOT_EMPTY
 from muster_common.messages.cluster.membership import RESOURCES_STAYED, STANDBY_FAILED

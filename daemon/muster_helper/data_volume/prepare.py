@@ -23,8 +23,8 @@ from muster_common.errors import HelperError
 from muster_common.host import growth
 from muster_common.host.paths import Paths
 from muster_common.host.runner import Runner, require_success
-from muster_common.messages import data_volume as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.stores import data_volume as messages
 from muster_helper.data_volume import blank, fstab
 from muster_helper.system.ec2_instance import AttachedVolume
 

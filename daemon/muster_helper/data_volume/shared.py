@@ -15,9 +15,9 @@ from muster_common.data_directories import FILE_SYSTEMS
 from muster_common.errors import HelperError, MusterError
 from muster_common.host.paths import Paths
 from muster_common.host.runner import HardenedRunner, require_success
-from muster_common.messages import data as messages
-from muster_common.messages.data_volume import DATA_VOLUME_COMMAND_FAILED
 from muster_common.messages.message import Message
+from muster_common.messages.stores import data as messages
+from muster_common.messages.stores.data_volume import DATA_VOLUME_COMMAND_FAILED
 from muster_common.pacemaker import live
 from muster_common.pacemaker.attributes import FORMATTED
 from muster_helper.data_volume import blank

@@ -13,10 +13,11 @@ from dataclasses import replace
 from ipaddress import IPv4Network
 from xml.etree import ElementTree
 
-from muster_common import atomic_files, postgresql_options
+from muster_common import atomic_files
 from muster_common.errors import HelperError
 from muster_common.host.runner import require_success
 from muster_common.messages.host import FIREWALL_NOT_CHANGED, FIREWALLD_NOT_ANSWERING
+from muster_common.postgresql import options as postgresql_options
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.system.node import Host
 from muster_spec import workloads

@@ -10,7 +10,7 @@ from xml.etree import ElementTree
 
 from muster_common import data_directories
 from muster_common.errors import HelperError
-from muster_common.health_checks import STOP_WAIT
+from muster_common.health.checks import STOP_WAIT
 from muster_common.host.runner import require_success
 from muster_common.messages.cluster.running import (
     PLAN_COMMAND_FAILED,
@@ -19,7 +19,8 @@ from muster_common.messages.cluster.running import (
     RESTART_NOT_ALLOWED,
 )
 from muster_common.model.config_diff import PlannedCommand
-from muster_common.pacemaker import data_ledger, live, pcs_patch
+from muster_common.pacemaker import live, pcs_patch
+from muster_common.records import data_ledger
 from muster_common.redaction import command_line
 from muster_common.safety import holds
 from muster_common.safety.activity import Kind

@@ -8,7 +8,7 @@ a planned reboot (`drain`), and `resume` ends the standby.
 import time
 
 from muster_common import interruption
-from muster_common.messages.aws import EVENT_UNKNOWN
+from muster_common.messages.cloud.aws import EVENT_UNKNOWN
 from muster_common.model.reboot_mark import RebootMark
 from muster_common.pacemaker import cluster_state
 from muster_helper.checks.guards import own_spec, refuse

@@ -11,15 +11,15 @@ from dataclasses import dataclass, replace
 from typing import Any
 from xml.etree.ElementTree import Element
 
-from muster_common import postgresql_options
 from muster_common.errors import HelperError
 from muster_common.host.runner import require_success
-from muster_common.messages import postgresql_settings as messages
 from muster_common.messages.cluster.running import COMMAND_FAILED
+from muster_common.messages.stores import postgresql_settings as messages
 from muster_common.model.config_diff import Comparison
 from muster_common.pacemaker import cib_reader, cluster_state
 from muster_common.pacemaker.attributes import SETTINGS_CONSENT
 from muster_common.pacemaker.transition import Action
+from muster_common.postgresql import options as postgresql_options
 from muster_helper.checks.guards import refuse
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster.agent_metadata import OCF

@@ -6,9 +6,10 @@ Each does so after its next monitor. Until then, the status describes the former
 import time
 from xml.etree.ElementTree import Element
 
-from muster_common import polling, postgresql_options
+from muster_common import polling
 from muster_common.pacemaker import cluster_state, live
 from muster_common.pacemaker.attributes import OPTIONS_READ
+from muster_common.postgresql import options as postgresql_options
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.maintenance.database_changes import read_options
 

@@ -6,8 +6,8 @@ Pacemaker restarts all servers at once for a port, so a closed one is an outage.
 from collections.abc import Iterator, Sequence
 
 from muster_common import tcp_probe
-from muster_common.messages import postgresql_settings as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.stores import postgresql_settings as messages
 from muster_common.model.cloud import Contact
 from muster_common.model.security_groups import find_shut_out
 from muster_common.pacemaker import cib_reader

@@ -6,12 +6,12 @@ the last current copy of replicated data.
 """
 
 from muster_common.errors import HelperError
+from muster_common.messages.cloud.fallback import TEST_ONLY_ASSUMED, TEST_ONLY_COMMITS
 from muster_common.messages.cluster.running import (
     FENCE_OF_ITSELF,
     FENCE_OF_STRANGER,
     FENCE_UNSAFE,
 )
-from muster_common.messages.fallback import TEST_ONLY_ASSUMED, TEST_ONLY_COMMITS
 from muster_common.pacemaker import cluster_state
 from muster_common.safety.holds import Action
 from muster_common.safety.last_copy import Request

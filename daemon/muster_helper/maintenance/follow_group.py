@@ -10,7 +10,7 @@ from xml.etree.ElementTree import Element, SubElement
 
 from muster_common import interruption, polling
 from muster_common.errors import HelperError
-from muster_common.messages import auto_scaling as messages
+from muster_common.messages.cloud import auto_scaling as messages
 from muster_common.messages.cluster.membership import LAST_PAIR, LEAVE_MISSED
 from muster_common.model.cluster import ClusterState
 from muster_common.model.placement import ClusterResource

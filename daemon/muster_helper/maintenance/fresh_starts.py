@@ -7,14 +7,15 @@ from dataclasses import dataclass, field, replace
 from itertools import count
 from xml.etree.ElementTree import Element
 
-from muster_common.messages import data as messages
 from muster_common.messages.message import Problem
 from muster_common.messages.services import FRESH_START_NEGATIVE
+from muster_common.messages.stores import data as messages
 from muster_common.model.config_diff import DEFINING, Difference, PlannedCommand
-from muster_common.pacemaker import data_ledger, live
+from muster_common.pacemaker import live
 from muster_common.pacemaker.attributes import DATA_LEDGER
-from muster_common.pacemaker.data_ledger import Abandoned, Binding, LedgerEntry
 from muster_common.pacemaker.data_query import StoreQuery, StoreReply
+from muster_common.records import data_ledger
+from muster_common.records.data_ledger import Abandoned, Binding, LedgerEntry
 from muster_helper.checks.guards import refuse
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import store_query

@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 
 from muster_common.aws.volume_changes import VolumeChange
-from muster_common.messages import volume_changes as messages
+from muster_common.messages.stores import volume_changes as messages
 from muster_common.messages.tables.founding import DISK_PROPERTY_FIXED
 from muster_common.model.config_diff import Difference, PlannedCommand
 from muster_helper.checks.guards import refuse

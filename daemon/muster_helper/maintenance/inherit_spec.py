@@ -12,12 +12,13 @@ from base64 import b64decode, b64encode
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
-from muster_common import atomic_files, saved_text
+from muster_common import atomic_files
 from muster_common.errors import HelperError
 from muster_common.messages.cluster import spreading as messages
 from muster_common.messages.cluster.running import NOT_DC
 from muster_common.model.spec_offer import challenge
 from muster_common.pacemaker.crm_mon import is_quorate
+from muster_common.text import saved_text
 from muster_helper.checks import members, preconditions
 from muster_helper.checks.guards import own_spec, refuse, unless_ours, unless_running
 from muster_helper.checks.snapshot import Snapshot

@@ -12,7 +12,7 @@ from muster_common import root_paths
 from muster_common.errors import HelperError
 from muster_common.host import systemd
 from muster_common.host.runner import require_success
-from muster_common.messages.aws import EVENT_NOT_OVER
+from muster_common.messages.cloud.aws import EVENT_NOT_OVER
 from muster_common.messages.cluster.running import (
     NOT_ASKED_TO_REBOOT,
     REBOOT_NOT_BEGUN,

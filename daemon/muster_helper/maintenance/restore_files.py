@@ -21,7 +21,7 @@ from muster_common.errors import HelperError
 from muster_common.host import cluster_files, cluster_mark, systemd
 from muster_common.messages.cluster import restoring as messages
 from muster_common.messages.cluster.spreading import SPEC_TOO_LARGE
-from muster_common.model.readiness import FOR_COROSYNC, OF_PCSD, ClusterFile
+from muster_common.model.reports.readiness import FOR_COROSYNC, OF_PCSD, ClusterFile
 from muster_common.model.spec_offer import digest
 from muster_common.pacemaker import crm_mon
 from muster_helper.checks import members

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 from copy import deepcopy
 from xml.etree.ElementTree import Element, SubElement
 
-from muster_common.health_checks import SERVICE_AGENT
+from muster_common.health.checks import SERVICE_AGENT
 from muster_common.model.migration import LEVEL
 from muster_common.pacemaker import cib_reader
 from muster_common.pacemaker.attributes import MARK, MIGRATION

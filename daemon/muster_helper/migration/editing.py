@@ -3,8 +3,8 @@
 from itertools import count
 from xml.etree.ElementTree import Element, SubElement
 
-from muster_common.durations import milliseconds
 from muster_common.pacemaker import cib_reader
+from muster_common.text.durations import milliseconds
 from muster_spec.cib.resources import agent_of
 
 DEFAULTS = "meta_attributes"

@@ -3,9 +3,10 @@
 import json
 from contextlib import suppress
 
-from muster_common import atomic_files, postgresql_settings
+from muster_common import atomic_files
 from muster_common.host.paths import Paths
-from muster_common.postgresql_options import ELECTED, PROMOTED, RUN_ROOT, STARTED
+from muster_common.postgresql import settings as postgresql_settings
+from muster_common.postgresql.options import ELECTED, PROMOTED, RUN_ROOT, STARTED
 
 
 def migrate(paths: Paths) -> None:

@@ -11,11 +11,12 @@ import re
 from collections.abc import Iterator
 from contextlib import suppress
 
-from muster_common import atomic_files, saved_text, toml_text
+from muster_common import atomic_files
 from muster_common.host import cluster_files, cluster_mark
 from muster_common.host.paths import Paths
 from muster_common.paths import KEPT_USER_DATA, TOKEN_FILE
-from muster_common.saved_text import DOUBLE_QUOTES, MAX_BYTES, SINGLE_QUOTES
+from muster_common.text import saved_text, toml_text
+from muster_common.text.saved_text import DOUBLE_QUOTES, MAX_BYTES, SINGLE_QUOTES
 
 _CURLY = DOUBLE_QUOTES + SINGLE_QUOTES
 _TOKEN = re.compile(

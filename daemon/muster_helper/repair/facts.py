@@ -6,7 +6,7 @@ from functools import cached_property
 
 from muster_common.model.cloud import InstanceState
 from muster_common.model.cluster import ClusterState
-from muster_common.model.local_data import LocalData
+from muster_common.model.reports.local_data import LocalData
 from muster_common.replicas.count import count
 from muster_common.replicas.model import Configuration, ReplicaSet
 from muster_common.safety import activity, holds

@@ -11,7 +11,7 @@ from muster_common.aws import aws_errors, imds, volume_changes
 from muster_common.aws.volume_changes import ModificationRefusedError, Shape, VolumeChange
 from muster_common.errors import HelperError, MusterError
 from muster_common.messages.host import EC2_NOT_ANSWERING
-from muster_common.messages.volume_changes import VOLUME_CHANGE_DENIED
+from muster_common.messages.stores.volume_changes import VOLUME_CHANGE_DENIED
 from muster_common.model.cloud import GroupRule
 from muster_common.model.security_groups import parse_rules
 from muster_helper.repair.facts import StatusCheck

@@ -7,9 +7,9 @@ from muster_common.aws.imds import SERVICE, Metadata
 from muster_common.errors import HelperError
 from muster_common.interruption import PATHS
 from muster_common.messages.cluster.spreading import TAGS_UNKNOWN
-from muster_common.messages.data_volume import INSTANCE_ID_UNKNOWN
 from muster_common.messages.host import ANNOUNCEMENTS_UNKNOWN, REGION_UNKNOWN
 from muster_common.messages.message import Message
+from muster_common.messages.stores.data_volume import INSTANCE_ID_UNKNOWN
 from muster_spec.spec.schema import Tags
 from muster_spec.spec.tags import CLUSTER_TAG, SIZE_TAG, tags_of
 

@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 
 from muster_common import patience
-from muster_common.model.address_watch import AddressHold
+from muster_common.model.reports.address_watch import AddressHold
 from muster_supervisor.addresses.attributes import Inquiry, Series, Testimony, Verdict
 from muster_supervisor.addresses.clients import Sockets
 

@@ -7,14 +7,14 @@ from xml.etree.ElementTree import Element
 
 from muster_common import patience
 from muster_common.errors import HelperError
-from muster_common.model.address_watch import (
+from muster_common.model.cloud import Contact
+from muster_common.model.reports.address_watch import (
     AddressHold,
     AddressMove,
     AddressReport,
     HeldAddress,
     KeptBan,
 )
-from muster_common.model.cloud import Contact
 from muster_common.pacemaker.attributes import HOLD, INQUIRY, SERIES, TESTIMONY
 from muster_common.safety import activity
 from muster_common.safety.activity import Activities, Activity, Kind

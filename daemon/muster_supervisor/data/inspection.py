@@ -13,8 +13,8 @@ from muster_common.host import processes, systemd
 from muster_common.host.paths import Paths
 from muster_common.host.runner import Runner
 from muster_common.host.unit_state import RESTART_FILE, State
-from muster_common.model.local_data import Cause, LocalData
-from muster_common.model.unit_reports import Report
+from muster_common.model.reports.local_data import Cause, LocalData
+from muster_common.model.reports.unit_reports import Report
 from muster_supervisor.data import files, helpers, names, rules
 from muster_supervisor.data.files import Entry, Walk
 from muster_supervisor.data.helpers import Helpers

@@ -5,12 +5,14 @@ from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 from xml.etree.ElementTree import Element
 
-from muster_common import data_directories, postgresql_options
+from muster_common import data_directories
 from muster_common.host import mounts
 from muster_common.host.mounts import Mount
-from muster_common.model.local_data import Cause
-from muster_common.pacemaker import data_ledger, kill_request
+from muster_common.model.reports.local_data import Cause
+from muster_common.pacemaker import kill_request
 from muster_common.pacemaker.cib_reader import pairs
+from muster_common.postgresql import options as postgresql_options
+from muster_common.records import data_ledger
 
 
 class StoredDirectory(NamedTuple):

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from muster_common.host import mounts
 from muster_common.host.mounts import Mount
-from muster_common.model.local_data import Cause
+from muster_common.model.reports.local_data import Cause
 from muster_supervisor.data import files, names, rules
 from muster_supervisor.data.files import Entry, OpenFile
 from muster_supervisor.data.layout import MountMap

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 
-from muster_common.model.local_data import OF_MOUNTS, Cause, LocalData
+from muster_common.model.reports.local_data import OF_MOUNTS, Cause, LocalData
 from muster_supervisor.data import files, names
 from muster_supervisor.data.layout import MountMap
 

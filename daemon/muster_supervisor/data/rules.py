@@ -3,7 +3,7 @@
 from enum import IntEnum
 from typing import NamedTuple
 
-from muster_common.model.local_data import Cause
+from muster_common.model.reports.local_data import Cause
 from muster_supervisor.data import names
 
 

@@ -7,9 +7,9 @@ from typing import NamedTuple
 
 from muster_common.host.processes import Table
 from muster_common.host.unit_state import State
-from muster_common.model import unconfirmed
-from muster_common.model.local_data import Cause
-from muster_common.model.unit_reports import Report
+from muster_common.model.reports import unconfirmed
+from muster_common.model.reports.local_data import Cause
+from muster_common.model.reports.unit_reports import Report
 from muster_supervisor.data import files, helpers, names, rules
 from muster_supervisor.data.confirmation import Confirmation
 from muster_supervisor.data.files import Entry, Walk

@@ -5,7 +5,7 @@ from contextlib import suppress
 
 from muster_common import atomic_files
 from muster_common.host import mounts
-from muster_common.model.disks import Alarm, Trouble
+from muster_common.model.reports.disks import Alarm, Trouble
 from muster_supervisor.disks import health, selection
 from muster_supervisor.disks.health import Health
 from muster_supervisor.disks.notes import Request

@@ -6,7 +6,7 @@ from enum import Enum, auto
 from math import inf
 from typing import NamedTuple
 
-from muster_common.model.disks import Alarm, Filesystem, Trouble, shortages
+from muster_common.model.reports.disks import Alarm, Filesystem, Trouble, shortages
 from muster_supervisor.disks.selection import Disk
 
 INTERVAL = 5.0  # between probes, and between turns while all is well

@@ -7,7 +7,7 @@ from xml.etree import ElementTree
 from xml.etree.ElementTree import Element
 
 from muster_common.errors import HelperError
-from muster_common.model.disks import DiskHold
+from muster_common.model.reports.disks import DiskHold
 from muster_common.pacemaker import fallback, live
 from muster_supervisor.disks import rules
 from muster_supervisor.disks.notes import Note, Verdict

@@ -8,7 +8,7 @@ from dataclasses import asdict, dataclass
 from enum import StrEnum
 from typing import Any
 
-from muster_common.model.disks import Alarm
+from muster_common.model.reports.disks import Alarm
 
 
 class Remedy(StrEnum):

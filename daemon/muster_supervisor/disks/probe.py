@@ -11,7 +11,7 @@ from pathlib import Path
 from queue import SimpleQueue
 
 from muster_common.host import mounts
-from muster_common.model.disks import Filesystem
+from muster_common.model.reports.disks import Filesystem
 from muster_supervisor.disks.health import Outcome, Reading, Result
 from muster_supervisor.disks.selection import Disk
 

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator, Mapping, Set
 from dataclasses import dataclass
 from xml.etree.ElementTree import Element
 
-from muster_common.model.disks import SWITCH, DiskHold
+from muster_common.model.reports.disks import SWITCH, DiskHold
 from muster_common.pacemaker import cib_reader, crm_mon
 from muster_common.pacemaker.placement import read_placement
 from muster_common.pacemaker.values import is_false, parse_host_map

@@ -9,12 +9,12 @@ from pathlib import Path
 from typing import NamedTuple
 from xml.etree.ElementTree import Element
 
-from muster_common import postgresql_options
 from muster_common.host import mounts
 from muster_common.host.mounts import Mount
 from muster_common.host.unit_state import State
 from muster_common.pacemaker import kill_request
 from muster_common.pacemaker.cib_reader import pairs
+from muster_common.postgresql import options as postgresql_options
 
 ANY_RESOURCE = "*"
 _PREFIXES = {"StateDirectory": "/var/lib", "LogsDirectory": "/var/log", "ReadWritePaths": "/"}

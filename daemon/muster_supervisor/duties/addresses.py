@@ -4,7 +4,7 @@ from pathlib import Path
 from xml.etree.ElementTree import Element
 
 from muster_common.host import cluster_mark
-from muster_common.model.address_watch import AddressReport
+from muster_common.model.reports.address_watch import AddressReport
 from muster_common.paths import CRM_MON_FILE
 from muster_common.safety.activity import Activities
 from muster_common.safety.holds import Action

@@ -12,7 +12,7 @@ from pathlib import Path
 from urllib.parse import quote, unquote
 
 from muster_common.errors import HelperError
-from muster_common.model.backup import BackupReport
+from muster_common.model.reports.backup import BackupReport
 from muster_common.pacemaker import lasting, live
 from muster_common.pacemaker.attributes import BACKUP
 from muster_supervisor import readers

@@ -9,7 +9,7 @@ import shutil
 import signal
 
 from muster_common.host.systemd import PACEMAKER
-from muster_common.model.supervision import Fault, Remedy, Repair
+from muster_common.model.reports.supervision import Fault, Remedy, Repair
 from muster_common.pacemaker import cib_reader, crm_mon, live
 from muster_common.safety import activity
 from muster_common.safety.holds import Action

@@ -6,9 +6,9 @@ from functools import partial
 from xml.etree.ElementTree import Element
 
 from muster_common import patience
-from muster_common.model import unit_reports
-from muster_common.model.local_data import OF_MOUNTS, LocalData, parse_attributes
-from muster_common.model.unit_reports import Report
+from muster_common.model.reports import unit_reports
+from muster_common.model.reports.local_data import OF_MOUNTS, LocalData, parse_attributes
+from muster_common.model.reports.unit_reports import Report
 from muster_common.pacemaker import crm_mon, live
 from muster_common.pacemaker.attributes import UNCONFIRMED
 from muster_common.safety import activity

@@ -12,8 +12,8 @@ from math import inf
 
 from muster_common.errors import HelperError
 from muster_common.host.systemd import COROSYNC
-from muster_common.model import supervision
-from muster_common.model.disks import Alarm, DiskHold, NodeDisks, Trouble
+from muster_common.model.reports import supervision
+from muster_common.model.reports.disks import Alarm, DiskHold, NodeDisks, Trouble
 from muster_common.pacemaker import crm_mon, live
 from muster_common.pacemaker.attributes import DISK_STANDBY
 from muster_common.safety.holds import Action

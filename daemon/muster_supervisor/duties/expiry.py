@@ -7,7 +7,7 @@ drops the failure, and the monitor reports only changes: the dead resource stays
 from collections.abc import Iterator, Mapping
 from xml.etree.ElementTree import Element
 
-from muster_common.model.supervision import Fault, Remedy, Repair
+from muster_common.model.reports.supervision import Fault, Remedy, Repair
 from muster_common.pacemaker import crm_mon, live
 from muster_common.safety import activity
 from muster_common.safety.holds import Action

@@ -8,7 +8,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from muster_common import atomic_files, patience
-from muster_common.model.readiness import ClusterFile
+from muster_common.model.reports.readiness import ClusterFile
 from muster_supervisor.duty import Duty
 from muster_supervisor.host import Host
 from muster_supervisor.observation import Observation

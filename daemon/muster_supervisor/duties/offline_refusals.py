@@ -6,7 +6,8 @@ Pacemaker keeps that node's history, so the fatal error stays in force, although
 from copy import deepcopy
 from xml.etree.ElementTree import Element
 
-from muster_common import data_directories, health_checks, patience
+from muster_common import data_directories, patience
+from muster_common.health import checks as health_checks
 from muster_common.pacemaker import crm_mon, live
 from muster_common.pacemaker.failure_options import Configuration
 from muster_common.safety import activity

@@ -5,8 +5,8 @@ from math import inf
 
 from muster_common.errors import HelperError
 from muster_common.host.package_locks import is_upgrading
-from muster_common.model.package_reports import UNCHECKED
-from muster_common.model.unit_reports import Report, format_value, parse_values
+from muster_common.model.reports.package_reports import UNCHECKED
+from muster_common.model.reports.unit_reports import Report, format_value, parse_values
 from muster_common.pacemaker import crm_mon, live
 from muster_common.pacemaker.attributes import PACKAGES
 from muster_supervisor.duty import Duty

@@ -7,9 +7,9 @@ from collections.abc import Iterable
 from xml.etree.ElementTree import Element
 
 from muster_common.host import cluster_files
-from muster_common.model import unit_reports
-from muster_common.model.readiness import ClusterFile, Lack
-from muster_common.model.unit_reports import Report
+from muster_common.model.reports import unit_reports
+from muster_common.model.reports.readiness import ClusterFile, Lack
+from muster_common.model.reports.unit_reports import Report
 from muster_common.pacemaker import crm_mon, live
 from muster_common.pacemaker.attributes import LACKS, STRANDED
 from muster_supervisor import readers, successor

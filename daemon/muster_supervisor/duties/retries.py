@@ -7,9 +7,9 @@ from xml.etree.ElementTree import Element
 
 from muster_common import patience
 from muster_common.errors import HelperError
-from muster_common.model import retries
-from muster_common.model.retries import Outlook
-from muster_common.model.supervision import Fault, Remedy, Repair
+from muster_common.model.reports import retries
+from muster_common.model.reports.retries import Outlook
+from muster_common.model.reports.supervision import Fault, Remedy, Repair
 from muster_common.pacemaker import crm_mon, live, transition
 from muster_common.pacemaker.attributes import RETRIES
 from muster_common.pacemaker.failure_options import Configuration

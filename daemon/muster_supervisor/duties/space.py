@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from math import inf
 
-from muster_common.model.disks import Filesystem, Trouble, shortages
+from muster_common.model.reports.disks import Filesystem, Trouble, shortages
 from muster_supervisor.duty import Duty
 from muster_supervisor.host import Host
 from muster_supervisor.observation import Observation

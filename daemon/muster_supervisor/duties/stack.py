@@ -10,7 +10,7 @@ from xml.etree.ElementTree import Element
 from muster_common.corosync import corosync_conf
 from muster_common.host.systemd import CLUSTER, COROSYNC, PACEMAKER
 from muster_common.model.cloud import Contact
-from muster_common.model.supervision import VERIFIED_FILE, Fault, Hold, Remedy, Repair
+from muster_common.model.reports.supervision import VERIFIED_FILE, Fault, Hold, Remedy, Repair
 from muster_common.pacemaker import live
 from muster_common.paths import CRM_MON_FILE
 from muster_supervisor import liveness, observer, own_fence, readers, rules, successor

@@ -5,11 +5,11 @@ from contextlib import suppress
 from xml.etree.ElementTree import Element
 
 from muster_common.errors import HelperError
-from muster_common.health_checks import SERVICE_AGENT
+from muster_common.health.checks import SERVICE_AGENT
 from muster_common.host import systemd, unit_state
 from muster_common.host.unit_state import State
-from muster_common.model import unit_reports
-from muster_common.model.unit_reports import Report
+from muster_common.model.reports import unit_reports
+from muster_common.model.reports.unit_reports import Report
 from muster_common.pacemaker import crm_mon, live
 from muster_common.pacemaker.attributes import KILLS, UNIT_NOTICES
 from muster_supervisor import readers

@@ -10,18 +10,20 @@ from typing import NamedTuple
 from urllib.parse import quote
 from xml.etree.ElementTree import Element
 
-from muster_common import data_directories, health_checks, postgresql_options
+from muster_common import data_directories
+from muster_common.health import checks as health_checks
 from muster_common.host import agent_programs, cluster_files, mount_points, programs, systemd
 from muster_common.host.paths import Paths
 from muster_common.host.runner import Runner
 from muster_common.host.unit_state import State
-from muster_common.messages.data import DIRECTORY_IS_FILE, DIRECTORY_IS_MOUNTED
+from muster_common.messages.stores.data import DIRECTORY_IS_FILE, DIRECTORY_IS_MOUNTED
 from muster_common.messages.tables.data import DIRECTORY_OF_NODE
-from muster_common.model.readiness import SWITCH, ClusterFile, Lack
-from muster_common.model.unit_reports import Report
+from muster_common.model.reports.readiness import SWITCH, ClusterFile, Lack
+from muster_common.model.reports.unit_reports import Report
 from muster_common.pacemaker import cib_reader, kill_request
 from muster_common.pacemaker.cib_reader import pairs
 from muster_common.pacemaker.values import is_false
+from muster_common.postgresql import options as postgresql_options
 
 _COMMANDS = ("ExecStartPre", "ExecStart")
 _REQUIRES = ("Requires", "BindsTo")
@@ -271,7 +273,9 @@ def _check_programs(check: str) -> list[str]:
             return []
     except ValueError:
         return []
-    from muster_common import health_commands  # lazy import: most checks are URLs
+    from muster_common.health import (
+        commands as health_commands,  # lazy import: most checks are URLs
+    )
 
     return list(health_commands.programs(check))
 

@@ -8,9 +8,9 @@ from collections.abc import Iterable, Iterator
 from copy import deepcopy
 from xml.etree.ElementTree import Element, SubElement, tostring
 
-from muster_common.model import unit_reports
-from muster_common.model.readiness import MANUAL_BAN, Lack
-from muster_common.model.unit_reports import Report
+from muster_common.model.reports import unit_reports
+from muster_common.model.reports.readiness import MANUAL_BAN, Lack
+from muster_common.model.reports.unit_reports import Report
 from muster_common.pacemaker import crm_mon, live
 from muster_common.pacemaker.attributes import BAN_PREFIX, LACKS
 from muster_supervisor import successor

@@ -2,7 +2,7 @@
 
 from xml.etree.ElementTree import Element
 
-from muster_common.model.readiness import MANUAL_BAN
+from muster_common.model.reports.readiness import MANUAL_BAN
 from muster_common.pacemaker import crm_mon
 from muster_common.pacemaker.attributes import BAN_PREFIX
 

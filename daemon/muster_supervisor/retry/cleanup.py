@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator
 from copy import deepcopy
 from xml.etree.ElementTree import Element, SubElement
 
-from muster_common.model.retries import Outlook
+from muster_common.model.reports.retries import Outlook
 from muster_common.pacemaker import live
 from muster_common.pacemaker.attributes import SCORE_PREFIX
 from muster_supervisor.retry.failures import Entry, Failure

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from xml.etree.ElementTree import Element
 
-from muster_common.model.retries import Key, Outlook
+from muster_common.model.reports.retries import Key, Outlook
 from muster_common.pacemaker import cib_reader, crm_mon
 from muster_common.pacemaker.crm_mon import Resource
 from muster_common.pacemaker.failure_options import Configuration

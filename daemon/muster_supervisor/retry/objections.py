@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from xml.etree.ElementTree import Element
 
-from muster_common.model.retries import Outlook
+from muster_common.model.reports.retries import Outlook
 from muster_common.pacemaker.failure_options import Configuration
 from muster_common.pacemaker.transition import Action
 from muster_supervisor.retry import cleanup

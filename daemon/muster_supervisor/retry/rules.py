@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 
 from muster_common import patience
-from muster_common.model.retries import Key, Outlook, RetryMark
+from muster_common.model.reports.retries import Key, Outlook, RetryMark
 from muster_supervisor.retry.failures import Entry, Facts, Failure
 
 LONGEST_PAUSE, LONGEST_STABLE = 600.0, 86_400.0  # seconds; the limits of the growing periods

@@ -6,12 +6,13 @@ from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 from xml.etree.ElementTree import Element
 
-from muster_common import health_checks
+from muster_common.health import checks as health_checks
 from muster_common.host.unit_state import STOP_RESERVE, State
-from muster_common.model import unit_reports
-from muster_common.model.unit_reports import Report
-from muster_common.pacemaker import data_ledger, kill_request
+from muster_common.model.reports import unit_reports
+from muster_common.model.reports.unit_reports import Report
+from muster_common.pacemaker import kill_request
 from muster_common.pacemaker.failure_options import Configuration
+from muster_common.records import data_ledger
 
 STARTED_BY = ("TriggeredBy", "WantedBy", "RequiredBy", "UpheldBy", "BoundBy")
 NEEDS = ("Requires", "BindsTo", "Triggers", "ConsistsOf")

@@ -9,7 +9,7 @@ from contextlib import suppress
 from functools import partial
 
 from muster_common.errors import CloudError, CloudErrorKind
-from muster_common.messages.aws import PROFILE_MISSING
+from muster_common.messages.cloud.aws import PROFILE_MISSING
 from muster_common.messages.cluster.aws_changes import METADATA_DISABLED
 from muster_common.messages.message import Problem
 from muster_common.messages.tables.addresses import SOURCE_DEST_CHECK_ON

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from muster_common import patience
 from muster_common.errors import CloudError
-from muster_common.messages.balancers import TARGET_DEREGISTERED, TARGET_REGISTERED
+from muster_common.messages.cloud.balancers import TARGET_DEREGISTERED, TARGET_REGISTERED
 from muster_common.messages.message import Severity
 from musterd.actions.action_spec import ActionSpec, Progress
 from musterd.actions.tools import Tools

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Set
 
 from muster_common import patience
 from muster_common.errors import CloudError, MusterError
-from muster_common.messages import aws
+from muster_common.messages.cloud import aws
 from muster_common.messages.cluster.running import (
     FENCE_WRONG_INSTANCE,
     FENCED_STARTED,

@@ -6,7 +6,7 @@ from muster_api.models import NameStatus
 from muster_common import patience
 from muster_common.address_options import NOBODY
 from muster_common.errors import PeerError
-from muster_common.messages.dns_names import RECORD_CREATED
+from muster_common.messages.cloud.dns_names import RECORD_CREATED
 from muster_common.messages.phases import ELASTIC_IP_FOUND
 from muster_common.model.cloud import NO_TABLE
 from muster_spec.spec.addresses import AddressKind

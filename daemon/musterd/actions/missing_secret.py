@@ -3,7 +3,7 @@
 import asyncio
 
 from muster_common.errors import SecretError, SecretMissingError
-from muster_common.messages import aws as messages
+from muster_common.messages.cloud import aws as messages
 from muster_common.model.cloud import Contact, Instance, InstanceState
 from muster_spec.spec.schema import DiscoverySource
 from musterd.actions.tools import Tools

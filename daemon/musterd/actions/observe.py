@@ -14,7 +14,7 @@ from muster_common.errors import (
     TagsOffError,
 )
 from muster_common.messages import phases
-from muster_common.messages.aws import SECRET_RESTORED
+from muster_common.messages.cloud.aws import SECRET_RESTORED
 from muster_common.messages.peers import PEER_ADDRESS_DIFFERS
 from muster_common.messages.spec import NO_CLUSTER_NAME
 from muster_common.model.cloud import Instance, InstanceState, Node

@@ -7,7 +7,7 @@ from muster_api.models import Plan, PlanAction, PlanCommand, PlanDifference
 from muster_common.errors import MusterError
 from muster_common.messages.cluster import running as messages
 from muster_common.messages.message import sentence
-from muster_common.messages.restore_points import NEW_VOLUME_UNSEEN
+from muster_common.messages.stores.restore_points import NEW_VOLUME_UNSEEN
 from muster_common.model.config_diff import Comparison
 from muster_common.model.steps import Verb
 from muster_spec.protocol.helper_protocol import ApplyParams, CompareParams, ConfigureParams

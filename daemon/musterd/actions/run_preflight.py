@@ -8,8 +8,8 @@ from math import inf
 from typing import TypeVar
 
 from muster_common.errors import MusterError, PeerError
-from muster_common.messages.aws import SHUTDOWN_TERMINATES, VOLUME_KEY_UNPROVEN
-from muster_common.messages.balancers import TARGET_GROUP_MISSING
+from muster_common.messages.cloud.aws import SHUTDOWN_TERMINATES, VOLUME_KEY_UNPROVEN
+from muster_common.messages.cloud.balancers import TARGET_GROUP_MISSING
 from muster_common.messages.message import Problem, Problems, Severity
 from muster_common.messages.peers import CALLER_NOT_MEMBER
 from muster_common.messages.phases import IDENTITY_UNKNOWN, NOT_ANSWERED, SPEC_UNKNOWN

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from muster_common import patience
-from muster_common.messages.auto_scaling import SOURCE_CHECK_DISABLED
+from muster_common.messages.cloud.auto_scaling import SOURCE_CHECK_DISABLED
 from muster_common.model.scaling_group import HEALTH_CHECK, Lifecycle, ScalingGroup
 from muster_common.model.steps import Verb
 from muster_spec.protocol.helper_protocol import DepartParams, TakeOverParams

@@ -3,16 +3,16 @@
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
+from muster_common.messages.cloud.fallback import NODE_ASSUMED
 from muster_common.messages.cluster import health, retries
 from muster_common.messages.cluster import running as messages
 from muster_common.messages.cluster.address_moves import UNREACHABLE_MOVED
 from muster_common.messages.cluster.recovery import SERVICE_RESUMED
-from muster_common.messages.disk_space import DISK_FENCED
-from muster_common.messages.fallback import NODE_ASSUMED
 from muster_common.messages.message import Problem
+from muster_common.messages.stores.disk_space import DISK_FENCED
 from muster_common.model.cluster import ClusterState, PastFence
-from muster_common.model.supervision import Fault, Remedy, Repair
-from muster_common.model.unit_reports import describe_kill
+from muster_common.model.reports.supervision import Fault, Remedy, Repair
+from muster_common.model.reports.unit_reports import describe_kill
 from muster_common.pacemaker import cluster_state
 from muster_spec.tables import resource_ids
 from musterd.events import outages

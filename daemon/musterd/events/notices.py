@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 
 from muster_common.interruption import GROUP, SPOT, Interruption
-from muster_common.messages import aws as messages
+from muster_common.messages.cloud import aws as messages
 from muster_common.messages.message import Problem, Problems
 from musterd.events.event import Event
 from musterd.state.evolve import evolve

@@ -10,7 +10,7 @@ from dataclasses import replace
 from muster_common.corosync import timeouts
 from muster_common.model.cluster import ClusterState, LastAction
 from muster_common.model.placement import ClusterResource, NodeCondition, ResourceState
-from muster_common.model.supervision import Departure
+from muster_common.model.reports.supervision import Departure
 from muster_spec.tables import resource_ids
 from muster_spec.tables.constraints import relations
 from musterd.state import queries, services

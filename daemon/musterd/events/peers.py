@@ -5,8 +5,8 @@ from dataclasses import dataclass, replace
 from typing import TypeVar
 
 from muster_common.model.cluster import ClusterState
-from muster_common.model.readiness import Lack
-from muster_common.model.supervision import Supervision
+from muster_common.model.reports.readiness import Lack
+from muster_common.model.reports.supervision import Supervision
 from musterd.events import outages
 from musterd.events.event import Event
 from musterd.interfaces.peer_protocol import Hello, differ

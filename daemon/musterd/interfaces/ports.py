@@ -22,11 +22,11 @@ from muster_common.model.cloud import (
 )
 from muster_common.model.cluster import ClusterState
 from muster_common.model.config_diff import Comparison
-from muster_common.model.disks import Filesystem
 from muster_common.model.repair import RepairResult
+from muster_common.model.reports.disks import Filesystem
+from muster_common.model.reports.supervision import Supervision
 from muster_common.model.scaling_group import ScalingGroup
 from muster_common.model.steps import Verb
-from muster_common.model.supervision import Supervision
 from muster_spec.protocol.cluster_export import ClusterExport
 from muster_spec.protocol.helper_protocol import (
     Done,

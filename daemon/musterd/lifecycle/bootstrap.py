@@ -15,7 +15,7 @@ from muster_common.messages.cluster.restoring import FILES_DAMAGED
 from muster_common.messages.message import Problems
 from muster_common.model.cluster import ClusterState
 from muster_common.model.placement import ClusterResource, ResourceState
-from muster_common.model.readiness import ClusterFile
+from muster_common.model.reports.readiness import ClusterFile
 from muster_common.model.steps import NextStep, Step, Verb
 from muster_common.replicas.count import count
 from muster_common.replicas.model import ReplicaState

@@ -3,7 +3,7 @@
 from muster_common import patience
 from muster_common.messages.cluster.restoring import FILES_DAMAGED
 from muster_common.messages.message import Problem
-from muster_common.model.readiness import FOR_COROSYNC, OF_PCSD, ClusterFile
+from muster_common.model.reports.readiness import FOR_COROSYNC, OF_PCSD, ClusterFile
 from muster_spec.protocol.members import Member
 from musterd.interfaces.peer_protocol import Hello
 from musterd.state.evolve import evolve

@@ -10,9 +10,9 @@ from collections.abc import Collection, Iterator, Mapping, Set
 from dataclasses import dataclass, field, replace
 
 from muster_common.messages import phases
+from muster_common.messages.cloud.fence_agent import FENCE_AWS_UNLIMITED
 from muster_common.messages.cluster import membership as messages
 from muster_common.messages.cluster import remote_nodes as of_remotes
-from muster_common.messages.fence_agent import FENCE_AWS_UNLIMITED
 from muster_common.messages.host import FIREWALL_BLOCKS_DATABASE
 from muster_common.messages.message import Problem, Problems
 from muster_common.model.cluster import ClusterState, Phase

@@ -7,12 +7,12 @@ from ipaddress import IPv4Network
 
 from muster_api.constants import SPEC_FILE
 from muster_common.messages import phases
+from muster_common.messages.cloud.dns_names import RECORD_AWAITED
 from muster_common.messages.cluster.membership import (
     HOST_NAME_UNUSABLE,
     LINK_INTERFACE_MISSING,
     PACEMAKERS_DIFFER,
 )
-from muster_common.messages.dns_names import RECORD_AWAITED
 from muster_common.messages.message import Problem, Problems, Severity
 from muster_common.messages.migration import FOUNDER_AGENTS_DIFFER
 from muster_common.model.cloud import Instance, Node

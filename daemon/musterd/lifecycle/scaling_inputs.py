@@ -4,8 +4,9 @@ from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace
 
-from muster_common.messages import auto_scaling as messages
-from muster_common.messages import aws, phases
+from muster_common.messages import phases
+from muster_common.messages.cloud import auto_scaling as messages
+from muster_common.messages.cloud import aws
 from muster_common.messages.cluster.repairs import SPARE_AWAITED
 from muster_common.messages.message import Problem
 from muster_common.model.cloud import Instance

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from muster_common import patience
-from muster_common.messages import auto_scaling as messages
+from muster_common.messages.cloud import auto_scaling as messages
 from muster_common.messages.message import Problem, Severity
 from muster_common.model.scaling_group import (
     HEALTH_CHECK,

@@ -9,7 +9,7 @@ A node that EC2 is about to interrupt has itself marked (`[scheduled-events] mod
 turn comes first; EC2 does the rest, and afterwards the node takes resources again.
 """
 
-from muster_common.messages.aws import EVENT_IMMINENT, EVENT_OVER
+from muster_common.messages.cloud.aws import EVENT_IMMINENT, EVENT_OVER
 from muster_common.messages.cluster import running as messages
 from muster_common.model.cluster import ClusterState
 from muster_common.model.reboot_mark import Stage

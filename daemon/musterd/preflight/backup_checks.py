@@ -2,9 +2,9 @@
 
 from collections.abc import Iterator
 
-from muster_common.messages import backups as messages
 from muster_common.messages.message import Problem
-from muster_common.model.backup import BackupReport
+from muster_common.messages.stores import backups as messages
+from muster_common.model.reports.backup import BackupReport
 from musterd.preflight.observations import Observations
 
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from muster_common.messages import balancers as messages
+from muster_common.messages.cloud import balancers as messages
 from muster_common.messages.message import Problem
 from muster_common.model.balancer import TRAFFIC_PORT, TargetGroup
 from muster_common.model.security_groups import covers

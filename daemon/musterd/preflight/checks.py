@@ -10,8 +10,9 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 
 from muster_common.corosync import timeouts
-from muster_common.messages import aws, peers, phases
-from muster_common.messages.dns_names import NAME_CHANGES_UNPROVEN
+from muster_common.messages import peers, phases
+from muster_common.messages.cloud import aws
+from muster_common.messages.cloud.dns_names import NAME_CHANGES_UNPROVEN
 from muster_common.messages.message import Problem, Severity
 from muster_common.messages.migration import AGENT_RISKS, AGENTS_KEPT, MIGRATION_PENDING
 from muster_common.messages.tables.addresses import ADDRESS_IN_SEVERAL_SUBNETS, SOURCE_DEST_CHECK_ON

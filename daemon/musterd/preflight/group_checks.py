@@ -2,8 +2,8 @@
 
 from collections.abc import Iterator
 
-from muster_common.messages import auto_scaling as messages
-from muster_common.messages.aws import SCALING_GROUP_ACTS
+from muster_common.messages.cloud import auto_scaling as messages
+from muster_common.messages.cloud.aws import SCALING_GROUP_ACTS
 from muster_common.messages.message import Problem
 from muster_common.model.scaling_group import (
     HEALTH_CHECK,

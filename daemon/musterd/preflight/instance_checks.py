@@ -6,9 +6,9 @@ reveals neither: it tests only permissions. Volumes have their own checks (`shar
 
 from collections.abc import Collection, Iterator, Mapping
 
-from muster_common.messages import aws as messages
-from muster_common.messages.aws import PUBLIC_IP_NOT_RENEWED
-from muster_common.messages.fence_agent import SHUTDOWN_NOT_SKIPPED, SHUTDOWN_SKIP_REFUSED
+from muster_common.messages.cloud import aws as messages
+from muster_common.messages.cloud.aws import PUBLIC_IP_NOT_RENEWED
+from muster_common.messages.cloud.fence_agent import SHUTDOWN_NOT_SKIPPED, SHUTDOWN_SKIP_REFUSED
 from muster_common.messages.message import Problem, Problems, Severity
 from muster_common.messages.spec import ADDRESSES_TOO_MANY
 from muster_common.model.cloud import Attributes, Instance, InstanceType

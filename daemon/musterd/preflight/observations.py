@@ -4,9 +4,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from muster_common.messages.message import Problem, Problems
-from muster_common.model.backup import BackupReport
 from muster_common.model.balancer import TargetGroup
 from muster_common.model.cloud import Contact, GroupRule, Instance
+from muster_common.model.reports.backup import BackupReport
 from muster_common.model.scaling_group import ScalingGroup
 from muster_spec.protocol.node_facts import NodeFacts
 from muster_spec.spec.addresses import Balancer

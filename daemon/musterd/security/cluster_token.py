@@ -16,10 +16,10 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from hashlib import sha256
 
-from muster_common import saved_text
 from muster_common.errors import PeerError, SecretError
-from muster_common.messages.aws import TOKEN_MALFORMED, TOKENS_MALFORMED
+from muster_common.messages.cloud.aws import TOKEN_MALFORMED, TOKENS_MALFORMED
 from muster_common.messages.peers import CALLER_CERTIFICATE_WRONG
+from muster_common.text import saved_text
 from muster_spec.spec.schema import INSTANCE_ID
 
 TOKEN_BYTES = 32

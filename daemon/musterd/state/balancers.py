@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Iterator
 
-from muster_common.messages.balancers import TARGET_AWAITED
+from muster_common.messages.cloud.balancers import TARGET_AWAITED
 from muster_common.messages.message import Problem
 from muster_common.model.balancer import (
     DRAINING,

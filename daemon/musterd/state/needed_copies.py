@@ -4,8 +4,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from muster_common.messages.message import Problem, Severity
-from muster_common.model.local_data import LocalData, parse_attributes
 from muster_common.model.reboot_mark import Stage
+from muster_common.model.reports.local_data import LocalData, parse_attributes
 from muster_common.replicas.model import Replica, ReplicaSet, ReplicaState
 from muster_common.safety import last_copy, local_data
 from muster_common.safety.last_copy import Request

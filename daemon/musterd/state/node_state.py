@@ -19,7 +19,7 @@ from muster_common.errors import (
     UnfitError,
 )
 from muster_common.messages import phases
-from muster_common.messages.aws import ROUTE_TABLE_MISSING
+from muster_common.messages.cloud.aws import ROUTE_TABLE_MISSING
 from muster_common.messages.message import Problem, Problems, Severity, sentence
 from muster_common.model.balancer import Target, TargetGroup
 from muster_common.model.cloud import (
@@ -32,9 +32,9 @@ from muster_common.model.cloud import (
 )
 from muster_common.model.cluster import Candidates, ClusterState, Phase, Read
 from muster_common.model.repair import RepairResult
+from muster_common.model.reports.supervision import Supervision
 from muster_common.model.scaling_group import ScalingGroup
 from muster_common.model.steps import Step
-from muster_common.model.supervision import Supervision
 from muster_spec.protocol.aws_fault import AwsFault
 from muster_spec.protocol.disk_space import DiskAlarm
 from muster_spec.protocol.fence_cause import FenceCause

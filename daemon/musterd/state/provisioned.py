@@ -8,7 +8,7 @@ from collections.abc import Collection, Mapping, Sequence
 
 from muster_common.aws import owner_tags
 from muster_common.messages import phases
-from muster_common.messages.dns_names import RECORD_AWAITED
+from muster_common.messages.cloud.dns_names import RECORD_AWAITED
 from muster_common.messages.message import Problems
 from muster_common.model.cloud import Inherited, Instance, Node, Volume
 from muster_spec.protocol.members import Member

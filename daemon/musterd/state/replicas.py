@@ -7,11 +7,11 @@ changed, a score can be missing or outdated: a bad one is no alarm yet, and a go
 from collections.abc import Iterator
 from itertools import pairwise
 
-from muster_common.durations import milliseconds
 from muster_common.pacemaker.runtime import OF_MOVES
 from muster_common.replicas.agents import is_scored_by_primary
 from muster_common.replicas.count import count
 from muster_common.replicas.model import Configuration, Replica, ReplicaSet, ReplicaState
+from muster_common.text.durations import milliseconds
 from muster_spec.cib.pcs import scalar
 from muster_spec.cib.rules import rule_words
 from muster_spec.spec import node_names

@@ -1,6 +1,6 @@
 """The state of the token's source, and which member may store the token again."""
 
-from muster_common.messages import aws as messages
+from muster_common.messages.cloud import aws as messages
 from muster_common.messages.message import Problem
 from muster_common.model.cloud import InstanceState
 from muster_spec.spec.schema import ReplaceMode

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from muster_common.messages.cluster import address_moves as messages
 from muster_common.messages.message import Problem
-from muster_common.model.address_watch import AddressHold, AddressReport
+from muster_common.model.reports.address_watch import AddressHold, AddressReport
 from muster_common.pacemaker.attributes import BAN_PREFIX
 
 _HOLDS = {

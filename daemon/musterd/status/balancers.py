@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from muster_api.models import BalancerStatus
-from muster_common.messages import balancers as messages
+from muster_common.messages.cloud import balancers as messages
 from muster_common.messages.message import Problem
 from muster_common.model.balancer import HEALTHY, INITIAL
 from musterd.state import balancers, cluster_peers, queries

@@ -5,8 +5,8 @@ from collections.abc import Iterator
 
 from muster_api.models import RestorePointStatus
 from muster_common.messages.message import Problem
-from muster_common.messages.postgresql import BACKUP_OVERDUE
-from muster_common.postgresql_options import BACKUP_CODE
+from muster_common.messages.stores.postgresql import BACKUP_OVERDUE
+from muster_common.postgresql.options import BACKUP_CODE
 from musterd.state import queries
 from musterd.state.node_state import NodeState
 from musterd.state.replicas import replica_sets

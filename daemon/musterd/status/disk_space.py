@@ -2,10 +2,10 @@
 
 from collections.abc import Iterator
 
-from muster_common.messages import disk_space as messages
 from muster_common.messages.message import Problem
 from muster_common.messages.remedies import with_remedy
-from muster_common.model.disks import Alarm, DiskHold, Trouble
+from muster_common.messages.stores import disk_space as messages
+from muster_common.model.reports.disks import Alarm, DiskHold, Trouble
 from musterd.state import cluster_peers
 from musterd.state.node_state import GREET_FORMED, NodeState
 

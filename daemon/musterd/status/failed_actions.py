@@ -7,7 +7,7 @@ from muster_common.messages import phases
 from muster_common.messages.cluster import retries as messages
 from muster_common.messages.message import Problem
 from muster_common.model.cluster import ClusterState
-from muster_common.model.retries import Outlook, Retry
+from muster_common.model.reports.retries import Outlook, Retry
 from muster_common.safety import activity, holds
 from muster_common.safety.holds import Action
 

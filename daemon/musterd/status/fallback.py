@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from muster_common.messages.fallback import MEMBERS_UNARMED
+from muster_common.messages.cloud.fallback import MEMBERS_UNARMED
 from muster_common.messages.message import Problem
 from muster_common.model.cloud import InstanceState
 from muster_common.model.cluster import ClusterState

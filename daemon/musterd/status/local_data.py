@@ -5,12 +5,12 @@ from collections.abc import Iterable, Iterator
 from dataclasses import asdict
 from pathlib import PurePosixPath
 
-from muster_common.messages import local_data as messages
 from muster_common.messages.message import Problem
-from muster_common.model import unconfirmed
+from muster_common.messages.stores import local_data as messages
 from muster_common.model.cluster import ClusterState
-from muster_common.model.local_data import OF_MOUNTS, Cause, LocalData
-from muster_common.toml_writer import format_value
+from muster_common.model.reports import unconfirmed
+from muster_common.model.reports.local_data import OF_MOUNTS, Cause, LocalData
+from muster_common.text.toml_writer import format_value
 from muster_spec.spec.resources import Data, Resource, is_plain_path
 from muster_spec.spec.schema import Spec
 from muster_spec.tables.data import validation

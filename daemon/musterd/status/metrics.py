@@ -9,7 +9,7 @@ from muster_api.models import ResourceStatus, Status
 from muster_common.messages.message import Severity
 from muster_common.model.cluster import ClusterState, Phase
 from muster_common.model.placement import NodeCondition, ResourceState
-from muster_common.model.supervision import Supervision
+from muster_common.model.reports.supervision import Supervision
 from muster_common.replicas.model import Copy, ReplicaState
 
 Labels = Mapping[str, str]

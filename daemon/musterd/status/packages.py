@@ -4,8 +4,8 @@ from collections.abc import Iterator
 
 from muster_common.messages import packages as messages
 from muster_common.messages.message import Problem, abbreviate
-from muster_common.model import package_reports
 from muster_common.model.cluster import ClusterState
+from muster_common.model.reports import package_reports
 
 _MESSAGES = {
     package_reports.BROKEN: messages.PACKAGES_BROKEN,

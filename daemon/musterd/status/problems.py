@@ -5,7 +5,9 @@ from dataclasses import replace
 
 from muster_api.models import FindingStatus
 from muster_common.messages import phases
-from muster_common.messages.aws import SECRET_FIRST
+from muster_common.messages.cloud.aws import SECRET_FIRST
+from muster_common.messages.cloud.dns_names import NAME_SETTLES, NAME_VIEWS_DIFFER
+from muster_common.messages.cloud.fallback import FENCE_ASSUMED, MEMBER_CANNOT_COMMIT, RESET_ASSUMED
 from muster_common.messages.cluster.health import (
     MEMBER_REPORTS,
     MEMBERS_TOO_FEW,
@@ -28,14 +30,12 @@ from muster_common.messages.cluster.running import (
     RESOURCE_UNMANAGED,
     STATE_BEGUN,
 )
-from muster_common.messages.dns_names import NAME_SETTLES, NAME_VIEWS_DIFFER
-from muster_common.messages.fallback import FENCE_ASSUMED, MEMBER_CANNOT_COMMIT, RESET_ASSUMED
 from muster_common.messages.message import Problem, Severity
 from muster_common.messages.peers import PORT_NOT_SERVED
 from muster_common.model.cloud import InstanceState
 from muster_common.model.cluster import ClusterState, Phase
 from muster_common.model.placement import NodeCondition, ResourceState
-from muster_common.model.unit_reports import describe_kill
+from muster_common.model.reports.unit_reports import describe_kill
 from muster_common.pacemaker.cluster_state import completed
 from muster_spec.ports import TCP_PORTS
 from muster_spec.protocol.members import Member

@@ -7,7 +7,7 @@ from muster_api.models import ReplicaStatus
 from muster_common.messages.cluster import replicas as messages
 from muster_common.messages.message import Problem, Severity
 from muster_common.messages.remedies import with_remedy
-from muster_common.messages.replicas import ERRORS, REPORTS, SETTLING
+from muster_common.messages.stores.replicas import ERRORS, REPORTS, SETTLING
 from muster_common.model.placement import INFINITY
 from muster_common.replicas.model import Copy, Replica, ReplicaSet, ReplicaState
 from musterd.state.node_state import NodeState

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from muster_common.messages import auto_scaling as messages
+from muster_common.messages.cloud import auto_scaling as messages
 from muster_common.messages.message import Problem, Problems, Severity
 from muster_common.model.scaling_group import Lifecycle
 from musterd.lifecycle import scaling_inputs

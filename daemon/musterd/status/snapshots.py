@@ -3,8 +3,8 @@
 from collections.abc import Iterator, Sequence
 
 from muster_api.models import RestorePointStatus
-from muster_common.messages import restore_points as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.stores import restore_points as messages
 from muster_common.model.cloud import Volume, VolumeSnapshot
 from muster_spec.spec.shared_disks import SharedDisk
 from musterd.state import cluster_peers, queries, restore_points

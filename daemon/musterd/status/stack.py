@@ -6,7 +6,7 @@ from muster_common.messages import phases
 from muster_common.messages.cluster import health
 from muster_common.messages.message import Problem
 from muster_common.messages.monitoring import LINK_DOWN
-from muster_common.model.supervision import Fault, Hold
+from muster_common.model.reports.supervision import Fault, Hold
 from musterd.lifecycle import damaged_files
 from musterd.preflight import backup_checks
 from musterd.state.node_state import NodeState

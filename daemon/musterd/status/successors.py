@@ -6,11 +6,11 @@ from urllib.parse import unquote
 from muster_common.host import agent_programs
 from muster_common.messages.cluster import successors as messages
 from muster_common.messages.message import Problem, abbreviate
-from muster_common.model import refusals
 from muster_common.model.cluster import ClusterState
 from muster_common.model.placement import ClusterNode, NodeCondition
-from muster_common.model.readiness import Lack
-from muster_common.model.unit_reports import Report
+from muster_common.model.reports import refusals
+from muster_common.model.reports.readiness import Lack
+from muster_common.model.reports.unit_reports import Report
 
 
 def findings(cluster: ClusterState) -> Iterator[Problem]:

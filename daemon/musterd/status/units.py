@@ -2,11 +2,11 @@
 
 from collections.abc import Iterator
 
-from muster_common.health_checks import UNIT_TIMEOUT
+from muster_common.health.checks import UNIT_TIMEOUT
 from muster_common.messages import units as messages
 from muster_common.messages.message import Problem, Severity
-from muster_common.model import unit_reports
 from muster_common.model.cluster import ClusterState
+from muster_common.model.reports import unit_reports
 
 _TIMEOUTS = {
     unit_reports.START_TIMEOUT: messages.START_TIMEOUT_SHORT,

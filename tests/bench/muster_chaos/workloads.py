@@ -21,8 +21,8 @@ from clusters import MODPROBE, Kind
 from muster_bench import fallback, tenures
 from muster_bench.commits import DRIVER, Commits, Row, committing
 from muster_chaos.checker import ChaosError, Reading, Restore, allow_for_restore
-from muster_common.pacemaker import volume_switches
 from muster_common.pacemaker.data_request import FILE
+from muster_common.records import volume_switches
 from muster_demo.cluster import PRIVATE
 from muster_lab.client import CHECKOUT, Lab
 from muster_lab.disks import DATA_DIRECTORY

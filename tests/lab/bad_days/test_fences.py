@@ -19,9 +19,9 @@ from incidents import (
 )
 from kinds.web import DISTRIBUTION, TRIO, TRIO13
 from muster_common.messages import phases
+from muster_common.messages.cloud.fence_agent import SHUTDOWN_NOT_SKIPPED
 from muster_common.messages.cluster.health import FENCE_FAILING
 from muster_common.messages.cluster.repairs import RESTART_PAUSED
-from muster_common.messages.fence_agent import SHUTDOWN_NOT_SKIPPED
 from muster_demo.cluster import CLUSTER, fences
 from musterd.state.restart_pause import FREE
 from observe import PACES, ids, status

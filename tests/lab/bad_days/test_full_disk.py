@@ -7,8 +7,8 @@ import pytest
 
 from incidents import MUSTERD, booted_again, served_by, terminate
 from kinds.web import TRIO
-from muster_common.messages import disk_space as messages
 from muster_common.messages.phases import RECORD_NOT_WRITTEN
+from muster_common.messages.stores import disk_space as messages
 from repairs import finding, reported
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(TRIO)]

@@ -15,7 +15,7 @@ from incidents import (
     stays,
 )
 from kinds.web import ADDRESS, PAIR, SERVICE, TRIO13
-from muster_common.model.supervision import REPORT_FILE, Remedy
+from muster_common.model.reports.supervision import REPORT_FILE, Remedy
 from muster_supervisor.rules import PATIENCE
 from repairs import repaired, repairs, reported
 

@@ -4,7 +4,7 @@ import pytest
 
 from incidents import MUSTERD, served_by, terminate
 from kinds.web import TRIO13
-from muster_common.messages import aws as messages
+from muster_common.messages.cloud import aws as messages
 from muster_demo.cluster import CLUSTER
 from observe import ids
 from repairs import finding, repairs, reported

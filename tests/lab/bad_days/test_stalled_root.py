@@ -5,7 +5,7 @@ import pytest
 from bad_disks import is_held, stall
 from incidents import MUSTERD, booted_again, served_by, went_down
 from kinds.web import PAIR, TRIO
-from muster_common.messages import disk_space as messages
+from muster_common.messages.stores import disk_space as messages
 
 pytestmark = [pytest.mark.lab, pytest.mark.long]
 

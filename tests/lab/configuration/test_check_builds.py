@@ -7,7 +7,7 @@ from collections import Counter
 
 import pytest
 
-from muster_common.toml_writer import format_lines
+from muster_common.text.toml_writer import format_lines
 from observe import own_lab
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(2400)]

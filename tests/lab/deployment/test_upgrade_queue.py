@@ -8,8 +8,8 @@ import pytest
 import file_service
 from clusters import MODPROBE, Kind, found
 from muster_cli import SAME, plan
-from muster_common.messages import data as messages
 from muster_common.messages.cluster.successors import CANNOT_TAKE_OVER
+from muster_common.messages.stores import data as messages
 from muster_demo.cluster import PRIVATE
 from muster_lab.client import CHECKOUT
 from muster_lab.image import newest_package

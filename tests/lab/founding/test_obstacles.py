@@ -11,7 +11,7 @@ import shlex
 import pytest
 
 import proxy
-from muster_common.messages.aws import STOP_PROTECTED
+from muster_common.messages.cloud.aws import STOP_PROTECTED
 from muster_common.messages.phases import HOST_NAME_SHARED
 from muster_common.messages.spec import ADDRESSES_TOO_MANY
 from observe import configuration, ids, own_lab, said, spec_as_user_data, status, until, wait_until

@@ -7,7 +7,7 @@ import pytest
 from bad_disks import is_held, stall
 from incidents import MUSTERD, booted_again, stays, went_down
 from kinds.databases import UNARCHIVED
-from muster_common.messages import disk_space as messages
+from muster_common.messages.stores import disk_space as messages
 from muster_lab.disks import DATA_DIRECTORY as DATA
 from muster_supervisor.disks.health import GIVE_UP, INTERVAL
 from repairs import finding, repaired, reported

@@ -6,7 +6,7 @@ import pytest
 from tests.lab.postgresql.test_total_loss import await_backup
 
 from kinds.databases import POSTGRESQL_IN_CI
-from muster_common.messages.fallback import MEMBER_CANNOT_COMMIT
+from muster_common.messages.cloud.fallback import MEMBER_CANNOT_COMMIT
 from postgresql import DIRECTORY, RESOURCE, Database, journal, sh
 from repairs import await_failover
 

@@ -8,8 +8,8 @@ import pytest
 import postgresql
 from guides import fill, read_recipe
 from kinds.databases import POSTGRESQL, database_kind
-from muster_common.messages import postgresql as messages
 from muster_common.messages.cluster import repairs as of_repairs
+from muster_common.messages.stores import postgresql as messages
 from observe import ids, said, status
 from postgresql import BLOCK_REPLICATION, DIRECTORY, SYSTEM_ID, block_stream, sh
 from repairs import LOOKS, codes, keeps_waiting, looks, repairs

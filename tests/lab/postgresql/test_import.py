@@ -5,7 +5,7 @@ import pytest
 import postgresql
 from grown import until_rebooted
 from guides import read_recipe
-from muster_common.messages import postgresql as messages
+from muster_common.messages.stores import postgresql as messages
 from postgresql import SYSTEM_ID, sh
 from repairs import codes
 from typed import type_on

@@ -6,8 +6,8 @@ import time
 import pytest
 
 from kinds.databases import POSTGRESQL
-from muster_common.messages import postgresql as messages
 from muster_common.messages.cluster import last_copy
+from muster_common.messages.stores import postgresql as messages
 from observe import boot_id, ids, spec_as_user_data, wait_for
 from postgresql import BLOCK_REPLICATION, DIRECTORY, SYSTEM_ID, block_stream, journal, sh
 from postgresql_agents import BATCH

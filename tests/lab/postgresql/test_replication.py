@@ -6,7 +6,7 @@ import pytest
 
 from guides import read_recipe
 from kinds.databases import POSTGRESQL
-from muster_common.messages import postgresql as messages
+from muster_common.messages.stores import postgresql as messages
 from observe import said, status
 from postgresql import DIRECTORY, block_stream, journal, sh
 from repairs import codes

@@ -7,7 +7,7 @@ from xml.etree.ElementTree import fromstring
 import pytest
 
 from kinds.databases import ARCHIVE, EXAMPLE, POSTGRESQL
-from muster_common.messages import postgresql_settings as messages
+from muster_common.messages.stores import postgresql_settings as messages
 from observe import status
 from postgresql import BLOCK_REPLICATION, journal, sh
 from repairs import codes

@@ -3,7 +3,7 @@
 import pytest
 
 import archives
-from muster_common.messages import postgresql as messages
+from muster_common.messages.stores import postgresql as messages
 from postgresql import ADDRESS, CLUSTER, DIRECTORY, Database, database, sh, spec
 from repairs import codes
 

@@ -6,7 +6,7 @@ import pytest
 
 from guides import fill, read_recipe
 from kinds.databases import ARCHIVE, POSTGRESQL, UNARCHIVED
-from muster_common.messages import postgresql as messages
+from muster_common.messages.stores import postgresql as messages
 from observe import said, status
 from postgresql import DIRECTORY, SYSTEM_ID, sh
 from repairs import codes

@@ -14,7 +14,7 @@ from tests.lab.scheduler.test_address_bans import (
 )
 
 from muster_common.host.runner import RunResult
-from muster_common.model.disks import SWITCH, DiskHold
+from muster_common.model.reports.disks import SWITCH, DiskHold
 from muster_supervisor.disks.judge import Judge
 from muster_supervisor.disks.notes import Note, Remedy, Request
 from muster_supervisor.observation import Observation, Ring

@@ -10,7 +10,7 @@ from fake_node import IDENTITY
 from file_cluster import FileCluster
 from formed import TAGS, form
 from muster_common.host.runner import RunResult
-from muster_common.messages import auto_scaling as messages
+from muster_common.messages.cloud import auto_scaling as messages
 from muster_common.model.scaling_group import Takeover
 from muster_common.pacemaker import cluster_state
 from muster_helper.maintenance import follow_group

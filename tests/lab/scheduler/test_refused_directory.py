@@ -10,8 +10,8 @@ import pytest
 from file_cluster import FileCluster
 from muster_agent.data import history, isolation
 from muster_common import process
-from muster_common.messages.data import PATH_GONE
-from muster_common.pacemaker import data_ledger
+from muster_common.messages.stores.data import PATH_GONE
+from muster_common.records import data_ledger
 from muster_supervisor.duties.offline_refusals import OfflineRefusals
 from muster_supervisor.observation import Observation, Ring
 from supervisor_host import ScriptedHost

@@ -11,7 +11,7 @@ import time
 import pytest
 
 from file_cluster import MONITOR, FileCluster
-from muster_common.model.retries import Outlook
+from muster_common.model.reports.retries import Outlook
 from muster_supervisor.duties.retries import Retrier, read_marks
 from muster_supervisor.observation import Observation
 from muster_supervisor.retry import objections

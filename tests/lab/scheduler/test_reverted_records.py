@@ -14,12 +14,12 @@ from muster_agent.data import disk, ledger, records
 from muster_common import atomic_files, nvme
 from muster_common.host.paths import Paths
 from muster_common.host.runner import RunResult
-from muster_common.pacemaker import data_ledger, live, volume_switches
+from muster_common.pacemaker import live
 from muster_common.pacemaker.attributes import DATA_LEDGER, REVISIONS, VOLUME_SWITCHES
-from muster_common.pacemaker.data_ledger import LedgerEntry
-from muster_common.pacemaker.volume_switches import VolumeSwitch
-from muster_common.records import keeper
+from muster_common.records import data_ledger, keeper, volume_switches
+from muster_common.records.data_ledger import LedgerEntry
 from muster_common.records.keeper import Keeper
+from muster_common.records.volume_switches import VolumeSwitch
 from muster_supervisor.duties.records import RecordWatch
 
 pytestmark = [pytest.mark.lab, pytest.mark.no_nodes]

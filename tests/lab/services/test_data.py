@@ -14,7 +14,7 @@ from guides import fenced, read_section
 from kinds.data import DATA, SPEC
 from muster_bench.commits import Commits
 from muster_cli import SAME, attempt, plan, refusal
-from muster_common.messages import data as messages
+from muster_common.messages.stores import data as messages
 from muster_demo.cluster import PRIVATE
 from spec_changes import FILE
 

@@ -12,7 +12,7 @@ import debian_services
 from debian_services import PROCESSES, SERVICES
 from kinds import services
 from kinds.services import failures, fences, holder_of, hosts
-from muster_common import health_checks
+from muster_common.health import checks as health_checks
 from writers import Writers, one_writer
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(services.SERVICES)]

@@ -12,7 +12,7 @@ import mariadb
 from kinds.data import DATA, SPEC
 from muster_cli import allow_workstation, plan
 from muster_common import nvme
-from muster_common.messages import restore_points as messages
+from muster_common.messages.stores import restore_points as messages
 from muster_common.pacemaker.attributes import UNDER_WAY
 from observe import status
 from scaled import aws, denied

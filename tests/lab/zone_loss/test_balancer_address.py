@@ -10,8 +10,8 @@ from armed import (
     holder_of,
 )
 from kinds.zones import FALLBACK, GROUP, PORT, TARGET_PORT, answers, clients
-from muster_common.messages import balancers as messages
-from muster_common.messages.aws import AWS_SERVICE_FAILED
+from muster_common.messages.cloud import balancers as messages
+from muster_common.messages.cloud.aws import AWS_SERVICE_FAILED
 from observe import status
 from repairs import codes
 

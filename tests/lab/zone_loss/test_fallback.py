@@ -23,7 +23,7 @@ from grown import until_rebooted
 from kinds.zones import FALLBACK, SPEC, UNITS, clients
 from muster_bench import fallback, tenures
 from muster_common import lease
-from muster_common.messages import fallback as messages
+from muster_common.messages.cloud import fallback as messages
 from muster_lab import watchdog
 from muster_lab.client import CHECKOUT
 from muster_lab.image import newest_package

@@ -9,7 +9,7 @@ from muster_agent.postgresql import pacemaker
 from muster_agent.postgresql.replication import rebuild
 from muster_agent.postgresql.server import Server
 from muster_agent.postgresql.settings import configuration, startup
-from muster_common import postgresql_options
+from muster_common.postgresql import options as postgresql_options
 
 given = {"port": sys.argv[1], "directory": sys.argv[2]}
 options = postgresql_options.parse(lambda name: given.get(name, ""), "db")

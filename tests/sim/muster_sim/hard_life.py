@@ -12,8 +12,8 @@ import random
 from functools import partial
 
 from muster_common.errors import CloudError, CloudErrorKind
+from muster_common.messages.cloud.fallback import FENCE_ASSUMED
 from muster_common.messages.cluster import repairs as messages
-from muster_common.messages.fallback import FENCE_ASSUMED
 from muster_common.messages.message import Problem
 from muster_common.messages.phases import AWAITED_STOPPED, MEMBER_OFFLINE
 from muster_common.model.cloud import InstanceState

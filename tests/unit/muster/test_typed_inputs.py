@@ -14,8 +14,8 @@ from muster.errors import ClientError
 from muster.report import archive
 from muster.rotation import tokens
 from muster.spec import spread
-from muster_common import saved_text
 from muster_common.redaction import command_line, redact
+from muster_common.text import saved_text
 from musterd.security.cluster_token import Token, parse_secret
 
 MIDNIGHT = 1_767_225_600.0  # 2026-01-01

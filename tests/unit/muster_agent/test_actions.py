@@ -9,7 +9,7 @@ from fake_ec2 import Fault, Region
 from muster_agent import ocf
 from muster_agent.address import actions, grace
 from muster_common.aws import imds
-from muster_common.messages import aws
+from muster_common.messages.cloud import aws
 from muster_common.messages.cluster import running as running_cluster
 from muster_common.messages.message import Message
 

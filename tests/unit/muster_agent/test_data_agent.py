@@ -24,12 +24,12 @@ from muster_agent.data import directory, disk, files, history, owners, preview
 from muster_agent.data.directory import Directory
 from muster_common import data_directories
 from muster_common.errors import AgentError
-from muster_common.messages import data as messages
+from muster_common.messages.stores import data as messages
 from muster_common.messages.tables.data import DIRECTORY_OF_NODE
-from muster_common.model.local_data import Cause, LocalData
-from muster_common.pacemaker import data_ledger
-from muster_common.pacemaker.data_ledger import Binding
+from muster_common.model.reports.local_data import Cause, LocalData
 from muster_common.pacemaker.data_query import StoreQuery, StoreReply
+from muster_common.records import data_ledger
+from muster_common.records.data_ledger import Binding
 
 pytestmark = [
     pytest.mark.skipif(os.geteuid() != 0, reason="loop devices need root"),

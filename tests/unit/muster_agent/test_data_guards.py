@@ -30,11 +30,11 @@ from muster_agent.data.record import Record
 from muster_common import data_directories, process
 from muster_common.errors import AgentError
 from muster_common.host import mounts
-from muster_common.messages import data as messages
-from muster_common.model.local_data import Cause, LocalData
-from muster_common.pacemaker import data_ledger
-from muster_common.pacemaker.data_ledger import Binding, LedgerEntry
+from muster_common.messages.stores import data as messages
+from muster_common.model.reports.local_data import Cause, LocalData
 from muster_common.pacemaker.data_query import StoreQuery
+from muster_common.records import data_ledger
+from muster_common.records.data_ledger import Binding, LedgerEntry
 
 
 def fill(folder, *names):

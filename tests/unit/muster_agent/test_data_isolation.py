@@ -7,7 +7,7 @@ import pytest
 from data_node import DataNode
 from muster_agent import ocf
 from muster_agent.data import directory, record
-from muster_common.messages import data as messages
+from muster_common.messages.stores import data as messages
 from muster_common.pacemaker.attributes import LACKS
 
 STAYS, MOVES = (ocf.ERR_CONFIGURED, True), (ocf.ERR_GENERIC, False)

@@ -12,9 +12,9 @@ from data_node import DataNode, drain, fill
 from muster_agent import disabled_data
 from muster_agent.data import private_directory
 from muster_common import process
-from muster_common.messages.data import PATH_EMPTIED, PREPARATION_FAILED
-from muster_common.pacemaker import volume_switches
-from muster_common.pacemaker.volume_switches import VolumeSwitch
+from muster_common.messages.stores.data import PATH_EMPTIED, PREPARATION_FAILED
+from muster_common.records import volume_switches
+from muster_common.records.volume_switches import VolumeSwitch
 
 FORGOTTEN = pytest.mark.xfail(strict=True, raises=AssertionError, reason="the note is in /run")
 

@@ -14,9 +14,9 @@ from data_node import DataNode, drain, fill
 from muster_agent.data import files, history, owners, record
 from muster_common import atomic_files, process
 from muster_common.host import mounts
-from muster_common.messages import data as messages
-from muster_common.model.local_data import OF_MOUNTS, Cause, LocalData
-from muster_common.pacemaker import data_ledger
+from muster_common.messages.stores import data as messages
+from muster_common.model.reports.local_data import OF_MOUNTS, Cause, LocalData
+from muster_common.records import data_ledger
 
 FAILED = messages.PREPARATION_FAILED.code
 as_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root can change a file's owner")

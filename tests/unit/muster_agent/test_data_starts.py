@@ -12,9 +12,9 @@ from data_cibs import write_entry
 from data_node import DataNode, drain, fill
 from muster_agent import disabled_data
 from muster_agent.data import likeness, preview, record
-from muster_common.messages import data as messages
-from muster_common.pacemaker import data_ledger
+from muster_common.messages.stores import data as messages
 from muster_common.pacemaker.data_query import StoreQuery
+from muster_common.records import data_ledger
 
 ROWS = tuple(f"table-{number}" for number in range(6))
 

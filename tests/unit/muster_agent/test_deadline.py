@@ -9,7 +9,7 @@ import pytest
 
 from muster_agent.ec2 import Ec2, Ec2Error
 from muster_common.aws import deadline, imds, resolver
-from muster_common.messages import aws
+from muster_common.messages.cloud import aws
 
 
 class Role:

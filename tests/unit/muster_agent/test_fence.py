@@ -7,8 +7,8 @@ import pytest
 
 from fake_ec2.model import State
 from muster_agent.fence import power
-from muster_common.messages import aws
-from muster_common.messages import fence_agent as messages
+from muster_common.messages.cloud import aws
+from muster_common.messages.cloud import fence_agent as messages
 
 
 async def test_off_skips_the_shutdown_and_ends_when_the_instance_is_stopped(pair):

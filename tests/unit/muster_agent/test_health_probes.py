@@ -8,8 +8,8 @@ from contextlib import suppress
 
 import pytest
 
-from muster_common import health_probes
-from muster_common.health_checks import Target
+from muster_common.health import probes as health_probes
+from muster_common.health.checks import Target
 
 
 @pytest.fixture

@@ -17,7 +17,7 @@ from fake_ec2.faults import Fault
 from fake_ec2.model import State
 from muster_agent import ec2
 from muster_common.aws import imds, request, resolver
-from muster_common.messages import aws
+from muster_common.messages.cloud import aws
 
 NAME = "ec2.eu-west-1.amazonaws.com"
 

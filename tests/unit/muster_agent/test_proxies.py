@@ -12,7 +12,7 @@ import pytest
 
 from fake_ec2.model import State
 from muster_common.aws import request
-from muster_common.messages import aws
+from muster_common.messages.cloud import aws
 
 PASSWORD = "Tulip7Harbor"  # tinyproxy allows no punctuation
 UNESCAPED = [f"Tulip7{sign}Harbor9" for sign in "/#?["] + ["1234/Tulip7", "Tulip7@x/Harbor9"]

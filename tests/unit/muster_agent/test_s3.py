@@ -12,7 +12,8 @@ from botocore.credentials import Credentials
 from muster_common.aws import request, s3
 from muster_common.aws.s3_locations import Location
 from muster_common.errors import CloudError
-from muster_common.messages import aws, backups
+from muster_common.messages.cloud import aws
+from muster_common.messages.stores import backups
 
 KEYS = ("access", "secret", "token")
 OBJECT = Location("my.backups", "a b/ü+%~=.tar.gz")

@@ -8,7 +8,7 @@ import pytest
 
 from muster_agent import cluster, ocf
 from muster_agent.service import systemd
-from muster_common import health_checks
+from muster_common.health import checks as health_checks
 from muster_common.host import mounts, package_locks, unit_state
 from muster_common.messages import services as messages
 from played_unit import HANGS, REFUSES, Node

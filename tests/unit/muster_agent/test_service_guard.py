@@ -9,7 +9,7 @@ from muster_agent import cluster, ocf
 from muster_agent.service import guard, stopping, unit_actions
 from muster_common.errors import AgentError
 from muster_common.host import unit_state
-from muster_common.messages.data import UNIT_LACKS_FILES, UNIT_LACKS_MOUNT
+from muster_common.messages.stores.data import UNIT_LACKS_FILES, UNIT_LACKS_MOUNT
 from muster_supervisor.units import guards
 
 UNIT = "db.service"

@@ -7,8 +7,8 @@ import pytest
 from muster_agent import cluster, ocf
 from muster_agent.service import kills
 from muster_common.host import unit_state
-from muster_common.model import unit_reports
-from muster_common.model.kill_causes import Kill
+from muster_common.model.reports import unit_reports
+from muster_common.model.reports.kill_causes import Kill
 
 
 @pytest.fixture

@@ -12,7 +12,7 @@ from muster_agent.ocf import ERR_GENERIC, NOT_RUNNING, SUCCESS
 from muster_common.host import launchers, processes, unit_state
 from muster_common.host.unit_state import State
 from muster_common.messages.units import STOP_UNPROVEN
-from muster_common.model.kill_causes import Kill
+from muster_common.model.reports.kill_causes import Kill
 from played_unit import HANGS, REFUSES, Node, command
 
 TIMED_OUT = {"Result": "timeout"}

@@ -9,7 +9,7 @@ from tests.unit.muster_agent.test_service_stop import TIMED_OUT, start_client
 
 from muster_agent.ocf import ERR_GENERIC, SUCCESS
 from muster_agent.service import systemd
-from muster_common import health_probes
+from muster_common.health import probes as health_probes
 from muster_common.host import launchers, unit_state
 from played_unit import HANGS, Node, command
 

@@ -6,7 +6,7 @@ import pytest
 
 from muster_check import checker
 from muster_common.messages.check import SERVING_CHECK_THROUGH_BALANCER
-from muster_common.messages.storage import ROOT_OF_NEW_STORE
+from muster_common.messages.stores.storage import ROOT_OF_NEW_STORE
 
 DISK = '[[shared_disk]]\nname = "data"\ncreate = { size = 20, iops = 1000, format = "xfs" }'
 ADDRESS, BALANCER = 'private_ip = "10.0.0.100"', 'kind = "balancer"\nport = 443'

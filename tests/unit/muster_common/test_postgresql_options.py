@@ -6,8 +6,8 @@ from xml.etree import ElementTree
 import pytest
 
 from muster_agent.postgresql import metadata
-from muster_common import postgresql_options
-from muster_common.messages import postgresql as messages
+from muster_common.messages.stores import postgresql as messages
+from muster_common.postgresql import options as postgresql_options
 from muster_spec import workloads
 from muster_spec.plan.validate import validate
 from muster_spec.spec.resources import Resource

@@ -5,8 +5,8 @@ import shlex
 import pytest
 
 from muster_check import checker, policy
-from muster_common import postgresql_settings
-from muster_common.messages.postgresql_settings import DATABASE_OPTION_UNKNOWN
+from muster_common.messages.stores.postgresql_settings import DATABASE_OPTION_UNKNOWN
+from muster_common.postgresql import settings as postgresql_settings
 from muster_spec.spec import loader
 from muster_spec.spec.schema import Tags
 

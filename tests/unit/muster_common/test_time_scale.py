@@ -8,7 +8,7 @@ import pytest
 
 from muster_common import patience
 from muster_common.host import time_scale
-from muster_common.model.retries import RetryMark
+from muster_common.model.reports.retries import RetryMark
 from muster_supervisor.retry import rules
 
 # Code whose times are proof or timeouts.

@@ -2,7 +2,7 @@
 
 import tomllib
 
-from muster_common import toml_writer
+from muster_common.text import toml_writer
 
 TABLES = {
     "cluster": {"name": "web", "a b": "\x7f\u200b", "_": True},

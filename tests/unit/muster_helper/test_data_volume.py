@@ -16,8 +16,8 @@ from muster_common.errors import HelperError
 from muster_common.host import growth
 from muster_common.host.paths import Paths
 from muster_common.host.runner import RunResult
-from muster_common.messages import data as of_shared
-from muster_common.messages import data_volume as messages
+from muster_common.messages.stores import data as of_shared
+from muster_common.messages.stores import data_volume as messages
 from muster_helper.data_volume import __main__ as program
 from muster_helper.data_volume import shared
 from muster_helper.data_volume.prepare import DataVolume

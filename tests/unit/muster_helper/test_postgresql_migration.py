@@ -7,7 +7,7 @@ from muster_agent.postgresql.modes import Mode
 from muster_agent.postgresql.settings import startup
 from muster_common import atomic_files
 from muster_common.host.paths import Paths
-from muster_common.postgresql_options import RUN_ROOT, Options
+from muster_common.postgresql.options import RUN_ROOT, Options
 from muster_helper.migration import __main__ as migration
 from muster_helper.migration.postgresql import migrate
 

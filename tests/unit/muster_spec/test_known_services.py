@@ -5,7 +5,7 @@ import re
 import pytest
 from tests.unit.muster_spec.test_storage import EFS, ON_EFS, SHARED, mount, resource, spec, stored
 
-from muster_common.messages import storage as messages
+from muster_common.messages.stores import storage as messages
 from muster_spec import known_services
 from muster_spec.plan.validate import validate
 

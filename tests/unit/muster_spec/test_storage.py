@@ -6,9 +6,9 @@ import tomllib
 
 import pytest
 
-from muster_common.messages import storage as messages
-from muster_common.messages import zone_loss as of_zones
 from muster_common.messages.check import SERVING_LOCAL_DATA
+from muster_common.messages.cloud import zone_loss as of_zones
+from muster_common.messages.stores import storage as messages
 from muster_common.model.api_path import ApiPath
 from muster_spec import storage
 from muster_spec.spec.loader import of_tables

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from muster_common.messages import zone_loss as messages
+from muster_common.messages.cloud import zone_loss as messages
 from muster_common.model.api_path import ApiPath, unknown
 from muster_spec.spec.loader import of_tables
 from muster_spec.zone_loss import Host, Layout, Survival, verdicts, warnings

@@ -11,8 +11,8 @@ import pytest
 from muster_common import patience
 from muster_common.errors import HelperError
 from muster_common.messages.host import PROGRAM_NOT_INSTALLED
-from muster_common.model.address_watch import AddressHold, AddressReport
 from muster_common.model.cloud import Contact
+from muster_common.model.reports.address_watch import AddressHold, AddressReport
 from muster_common.pacemaker.attributes import BAN_PREFIX
 from muster_common.pacemaker.transition import Action
 from muster_common.safety import holds

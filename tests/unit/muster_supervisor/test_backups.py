@@ -9,7 +9,7 @@ from muster_common.errors import HelperError
 from muster_common.host.paths import Paths
 from muster_common.host.runner import RunResult
 from muster_common.messages.host import COMMAND_TOO_SLOW
-from muster_common.model.backup import BackupReport
+from muster_common.model.reports.backup import BackupReport
 from muster_supervisor.duties import backups
 from muster_supervisor.duties.backups import BackupWatch, Role
 from supervisor_host import ScriptedHost

@@ -7,8 +7,8 @@ import pytest
 
 from muster_common.host.paths import Paths
 from muster_common.host.runner import RunResult
-from muster_common.model.disks import Alarm, NodeDisks, Trouble
-from muster_common.model.supervision import REPORT_FILE, Remedy
+from muster_common.model.reports.disks import Alarm, NodeDisks, Trouble
+from muster_common.model.reports.supervision import REPORT_FILE, Remedy
 from muster_supervisor.duties import cib_file
 from muster_supervisor.loop import Worker
 from muster_supervisor.observer import Observer

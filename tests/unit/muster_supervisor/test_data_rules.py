@@ -5,7 +5,7 @@ import os
 import pytest
 
 from muster_common.host import mounts
-from muster_common.model.local_data import Cause, LocalData
+from muster_common.model.reports.local_data import Cause, LocalData
 from muster_supervisor.data import marks, names
 from muster_supervisor.data.layout import MountMap, StoredDirectory
 from muster_supervisor.data.look import resolve

@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from muster_common.model.local_data import Cause
+from muster_common.model.reports.local_data import Cause
 from observed_node import ACCOUNT, STORE, observed_node
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs namespaces")

@@ -9,7 +9,7 @@ import pytest
 from disk_ports import DATA, ROOT, SLOW, STALLED, Channel, Disks
 from muster_common.host.paths import Paths
 from muster_common.host.runner import RunResult
-from muster_common.model.disks import SWITCH, Alarm, DiskHold, Trouble
+from muster_common.model.reports.disks import SWITCH, Alarm, DiskHold, Trouble
 from muster_common.pacemaker.attributes import DISK_STANDBY
 from muster_supervisor.disks import notes
 from muster_supervisor.disks.health import GIVE_UP, STEADY, Outcome

@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from muster_common.model.local_data import Cause
+from muster_common.model.reports.local_data import Cause
 from muster_common.pacemaker.data_request import Answer
 from muster_common.pacemaker.file_usage import FileUsage, FileUse
 from observed_node import ACCOUNT, observed_node

@@ -19,8 +19,8 @@ from tests.unit.muster_supervisor.test_unit_watch import member as member
 from data_cibs import STORE, create_cib, write_entry
 from muster_common.host import unit_state
 from muster_common.host.runner import RunResult
-from muster_common.pacemaker.data_ledger import LedgerEntry
 from muster_common.pacemaker.data_request import FILE, Answer, Request, Verb
+from muster_common.records.data_ledger import LedgerEntry
 from muster_supervisor import drill_token
 from muster_supervisor.observation import Observation, Ring
 from muster_supervisor.space import quotas, ring_id

@@ -7,7 +7,7 @@ import pytest
 from muster_common import nvme
 from muster_common.host.paths import Paths
 from muster_common.host.runner import RunResult
-from muster_common.model.disks import Alarm, NodeDisks, Trouble
+from muster_common.model.reports.disks import Alarm, NodeDisks, Trouble
 from muster_supervisor.duties import growth
 from muster_supervisor.observation import Observation
 from supervisor_host import ScriptedHost

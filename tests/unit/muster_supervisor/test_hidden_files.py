@@ -11,7 +11,7 @@ from tests.unit.muster_supervisor.test_data_watch import (
     pytestmark,
 )
 
-from muster_common.model.local_data import Cause
+from muster_common.model.reports.local_data import Cause
 from observed_node import ACCOUNT
 
 __all__ = ["node", "pytestmark"]

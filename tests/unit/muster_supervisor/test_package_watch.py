@@ -13,7 +13,7 @@ import pytest
 from apt_root import AptRoot
 from muster_common.host.paths import Paths
 from muster_common.host.runner import RunResult
-from muster_common.model.package_reports import SECURITY, summarize
+from muster_common.model.reports.package_reports import SECURITY, summarize
 from muster_common.pacemaker import cluster_state
 from muster_common.pacemaker.attributes import PACKAGES
 from muster_supervisor import package_check

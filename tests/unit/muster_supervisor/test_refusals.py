@@ -12,10 +12,10 @@ from muster_agent.data import directory, record
 from muster_common.data_directories import AGENT, AGENT_FILE
 from muster_common.host.paths import Paths
 from muster_common.host.runner import RunResult
-from muster_common.messages import data as messages
 from muster_common.messages.cluster.successors import LACKS
-from muster_common.model import refusals
-from muster_common.model.unit_reports import Report
+from muster_common.messages.stores import data as messages
+from muster_common.model.reports import refusals
+from muster_common.model.reports.unit_reports import Report
 from muster_common.pacemaker import cluster_state
 from muster_common.pacemaker.attributes import REFUSALS
 from muster_supervisor.duties.refusals import RefusalWatch

@@ -7,7 +7,7 @@ import pytest
 
 from muster_common.host.paths import Paths
 from muster_common.host.runner import RunResult
-from muster_common.model.supervision import REPORT_FILE, Fault
+from muster_common.model.reports.supervision import REPORT_FILE, Fault
 from muster_supervisor.duties.stack import StackWatch
 from muster_supervisor.observation import Observation, Ring
 from supervisor_host import ScriptedHost

@@ -13,7 +13,7 @@ import pytest
 
 from muster_common.host import mounts
 from muster_common.host.paths import Paths
-from muster_common.model.local_data import Cause, LocalData
+from muster_common.model.reports.local_data import Cause, LocalData
 from muster_supervisor.data import files, inspection, marks
 from muster_supervisor.data.inspection import Inspector, Usage
 from muster_supervisor.data.rules import Stray, Weight

@@ -9,8 +9,8 @@ import pytest
 
 from muster_common.errors import HelperError
 from muster_common.host.runner import RunResult
-from muster_common.model import retries
-from muster_common.model.retries import Outlook, RetryMark
+from muster_common.model.reports import retries
+from muster_common.model.reports.retries import Outlook, RetryMark
 from muster_common.pacemaker import cluster_state
 from muster_common.pacemaker.attributes import RETRIES
 from muster_common.pacemaker.failure_options import Configuration

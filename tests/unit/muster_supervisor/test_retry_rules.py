@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from muster_common.model.retries import Outlook, RetryMark
+from muster_common.model.reports.retries import Outlook, RetryMark
 from muster_supervisor.retry import rules
 from muster_supervisor.retry.failures import Attribute, Facts, Failure
 

@@ -6,7 +6,7 @@ import sys
 import pytest
 
 from muster_common.host.paths import Paths
-from muster_common.model.disks import Alarm, Filesystem, NodeDisks, Trouble
+from muster_common.model.reports.disks import Alarm, Filesystem, NodeDisks, Trouble
 from muster_supervisor.duties.space import STATE, SpaceWatch
 from muster_supervisor.observation import Observation, Ring
 from muster_supervisor.space import quotas, reserve, ring_id

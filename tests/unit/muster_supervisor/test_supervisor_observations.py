@@ -6,7 +6,7 @@ import uuid
 
 import pytest
 
-from muster_common.model.supervision import Fault
+from muster_common.model.reports.supervision import Fault
 from muster_supervisor import liveness, own_fence, readers
 from muster_supervisor.observation import Options, Placement, Ring, Signal
 

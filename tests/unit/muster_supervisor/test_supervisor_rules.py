@@ -5,7 +5,7 @@ from itertools import pairwise
 
 import pytest
 
-from muster_common.model.supervision import Fault, Hold, Remedy
+from muster_common.model.reports.supervision import Fault, Hold, Remedy
 from muster_common.safety.holds import Action
 from muster_supervisor.observation import Observation, Options, Placement, Ring, Signal
 from muster_supervisor.rules import (

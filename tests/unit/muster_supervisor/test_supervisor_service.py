@@ -12,8 +12,8 @@ from muster_common.host import cluster_mark
 from muster_common.host.paths import Paths
 from muster_common.host.runner import RunResult
 from muster_common.model import migration
-from muster_common.model.disks import NodeDisks
-from muster_common.model.supervision import REPORT_FILE
+from muster_common.model.reports.disks import NodeDisks
+from muster_common.model.reports.supervision import REPORT_FILE
 from muster_common.pacemaker import kill_request
 from muster_common.pacemaker.attributes import DRILL_KILL
 from muster_common.paths import CRM_MON_FILE

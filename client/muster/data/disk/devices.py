@@ -16,7 +16,7 @@ from muster_api.json_fields import Document, decode, flag, rows, text, texts
 from muster_common import nvme, polling
 from muster_common.data_directories import AGENT_FILE, FILE_SYSTEMS, MOUNTS
 from muster_common.host import mounts
-from muster_common.pacemaker import data_ledger
+from muster_common.records import data_ledger
 
 BESIDE = "/mnt/muster-restored"  # a copy is mounted below it, by the disk's name
 _TRIAL = "/run/muster-restore"

@@ -24,7 +24,7 @@ from muster.data.model import (
 from muster.data.text import describe_time, format_time
 from muster.errors import ClientError, FailedError
 from muster_api.json_fields import part
-from muster_common.pacemaker import volume_switches
+from muster_common.records import volume_switches
 
 STEPS: Mapping[str, Step] = {
     "describe": switching.describe,

@@ -7,7 +7,7 @@ from muster.data.model import READY, RestorePoint, RestoreRequest
 from muster.data.text import format_time
 from muster.errors import ClientError
 from muster_api.json_fields import Document, number, part, rows, text, texts
-from muster_common.pacemaker.volume_switches import VolumeSwitch
+from muster_common.records.volume_switches import VolumeSwitch
 
 
 @dataclass(frozen=True)

@@ -19,8 +19,9 @@ from muster_common.data_directories import MOUNTS
 from muster_common.host import scratch
 from muster_common.model.cluster import ClusterState
 from muster_common.model.placement import ClusterResource, ResourceState
-from muster_common.pacemaker import cluster_state, data_ledger, live, volume_switches
-from muster_common.pacemaker.volume_switches import VolumeSwitch
+from muster_common.pacemaker import cluster_state, live
+from muster_common.records import data_ledger, volume_switches
+from muster_common.records.volume_switches import VolumeSwitch
 from muster_common.safety.holds import Action
 
 _KEPT = 20  # completed entries of a disk

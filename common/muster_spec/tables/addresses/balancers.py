@@ -5,7 +5,7 @@ It comes after the resources of its group, so clients arrive last and leave firs
 
 from collections.abc import Iterator
 
-from muster_common.messages import balancers as messages
+from muster_common.messages.cloud import balancers as messages
 from muster_common.messages.message import Problem
 from muster_common.model.config_diff import PcsCommand
 from muster_spec import ports

@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterator, Mapping, Set
 from dataclasses import dataclass, replace
 from itertools import pairwise
 
-from muster_common.postgresql_options import AGENT as POSTGRESQL
+from muster_common.postgresql.options import AGENT as POSTGRESQL
 from muster_spec.spec.addresses import AnyAddress
 from muster_spec.spec.constraints import Action, Colocation, Constraint, Location, Order, Ticket
 from muster_spec.spec.schema import Spec

@@ -2,8 +2,9 @@
 
 from collections.abc import Iterator
 
-from muster_common.pacemaker import commit_fence, fallback
-from muster_common.postgresql_options import AGENT
+from muster_common.pacemaker import fallback
+from muster_common.postgresql.options import AGENT
+from muster_common.safety import commit_fence
 from muster_spec.cib.pcs import scalar
 from muster_spec.spec.addresses import AddressAgent, AnyAddress
 from muster_spec.spec.resources import Resource

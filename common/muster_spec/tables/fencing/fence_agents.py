@@ -3,10 +3,11 @@
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 
-from muster_common import durations, fence_options, lease
+from muster_common import fence_options, lease
 from muster_common.errors import AgentError
 from muster_common.messages.message import Problem
 from muster_common.messages.tables.fencing import FENCE_LIMIT_SHORT
+from muster_common.text import durations
 from muster_spec.cib.pcs import scalar
 from muster_spec.spec import agent_sets
 from muster_spec.spec.schema import Spec

@@ -5,7 +5,7 @@ from collections import Counter
 from collections.abc import Iterator
 from xml.etree.ElementTree import Element
 
-from muster_common.messages.fallback import FOREIGN_DEVICES
+from muster_common.messages.cloud.fallback import FOREIGN_DEVICES
 from muster_common.messages.message import Problem
 from muster_common.messages.tables.common import PATTERN_INVALID
 from muster_common.messages.tables.fencing import LEVEL_DEVICE_UNKNOWN, LEVEL_TWICE

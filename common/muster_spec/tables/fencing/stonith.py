@@ -13,13 +13,14 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
-from muster_common import lease, postgresql_options
+from muster_common import lease
 from muster_common.messages.message import Problem
 from muster_common.messages.tables.common import OPTION_UNKNOWN
 from muster_common.messages.tables.fencing import SPEC_HOST_MAP_WRONG
 from muster_common.model.cloud import Instance, InstanceState
 from muster_common.pacemaker import attributes
 from muster_common.pacemaker.cib_reader import host_map
+from muster_common.postgresql import options as postgresql_options
 from muster_spec.cib.pcs import scalar
 from muster_spec.cib.tracked import Fragment, Read, Reading
 from muster_spec.protocol.members import Member

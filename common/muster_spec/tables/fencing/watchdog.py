@@ -7,7 +7,7 @@ Its levels are in `levels`.
 from collections.abc import Iterator
 
 from muster_common import lease
-from muster_common.messages.fallback import FALLBACK_UNSAFE
+from muster_common.messages.cloud.fallback import FALLBACK_UNSAFE
 from muster_common.messages.message import Problem
 from muster_common.model.config_diff import Owner, PcsCommand, Place
 from muster_common.pacemaker import fallback

@@ -6,15 +6,16 @@ reject no more than pcs 0.11 does.
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
 
-from muster_common import address_options, postgresql_options
-from muster_common.messages import postgresql as of_postgresql
-from muster_common.messages import postgresql_settings as of_settings
+from muster_common import address_options
 from muster_common.messages.message import Problem
+from muster_common.messages.stores import postgresql as of_postgresql
+from muster_common.messages.stores import postgresql_settings as of_settings
 from muster_common.messages.tables import resources as messages
 from muster_common.messages.tables.common import OPTION_UNKNOWN
 from muster_common.messages.tables.fencing import AGENT_REFUSES_OPTION
 from muster_common.pacemaker.values import TRUE
-from muster_common.postgresql_settings import mistakes
+from muster_common.postgresql import options as postgresql_options
+from muster_common.postgresql.settings import mistakes
 from muster_common.redaction import command_line
 from muster_spec.cib.pcs import pairs, scalar
 from muster_spec.spec.resources import Resource

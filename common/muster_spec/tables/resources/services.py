@@ -8,12 +8,13 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from muster_common import durations, health_checks
-from muster_common.health_checks import CHECK_AGENT, SERVICE_AGENT, Target
+from muster_common.health import checks as health_checks
+from muster_common.health.checks import CHECK_AGENT, SERVICE_AGENT, Target
 from muster_common.messages import services as messages
 from muster_common.messages.message import Problem
 from muster_common.model.config_diff import Owner, Part, Place
 from muster_common.redaction import redact
+from muster_common.text import durations
 from muster_spec.cib.pcs import scalar
 from muster_spec.spec import agent_sets
 from muster_spec.spec.resources import Health, Resource, is_unit

@@ -4,8 +4,8 @@ import re
 from collections.abc import Mapping
 from dataclasses import replace
 
-from muster_common import health_checks
-from muster_common.health_checks import CHECK_AGENT, SERVICE_AGENT
+from muster_common.health import checks as health_checks
+from muster_common.health.checks import CHECK_AGENT, SERVICE_AGENT
 from muster_spec.cib.pcs import scalar
 from muster_spec.spec.resources import Health, Resource, is_unit
 from muster_spec.spec.schema import Spec

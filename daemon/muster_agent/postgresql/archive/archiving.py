@@ -11,8 +11,8 @@ from muster_agent.postgresql.pacemaker import REPLICA, View, report
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.server import Server
 from muster_agent.postgresql.settings import configuration
-from muster_common.messages import postgresql as messages
-from muster_common.postgresql_options import BACKUP_CODE, BACKUP_TOPIC, DAMAGE_TOPIC
+from muster_common.messages.stores import postgresql as messages
+from muster_common.postgresql.options import BACKUP_CODE, BACKUP_TOPIC, DAMAGE_TOPIC
 from muster_common.replicas.model import TOPIC
 
 # It leaves nothing behind. A session that waits for a standby outlives its client.

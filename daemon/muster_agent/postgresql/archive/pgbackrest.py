@@ -28,7 +28,7 @@ from muster_common import atomic_files
 from muster_common.aws import imds, request, s3
 from muster_common.aws.s3_locations import Location
 from muster_common.errors import CloudError
-from muster_common.postgresql_options import parse_archive
+from muster_common.postgresql.options import parse_archive
 
 Run = Callable[[Sequence[str], float | None], CompletedProcess[str]]
 

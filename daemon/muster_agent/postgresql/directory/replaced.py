@@ -15,7 +15,7 @@ from muster_agent.postgresql.pacemaker import report
 from muster_agent.postgresql.programs import log
 from muster_agent.postgresql.server import Server
 from muster_common import atomic_files
-from muster_common.messages import postgresql as messages
+from muster_common.messages.stores import postgresql as messages
 
 _PREFIX = "replaced-"
 _NAME = f"{_PREFIX}%Y%m%dT%H%M%SZ"

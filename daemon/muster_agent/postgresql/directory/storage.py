@@ -17,7 +17,7 @@ from muster_agent.postgresql.programs import StepError, as_postgres, log, output
 from muster_agent.postgresql.rules import NO_DATA, OTHER_DATA, Record
 from muster_agent.postgresql.server import Server, system_id
 from muster_common import atomic_files
-from muster_common.postgresql_options import DATA_ROOT
+from muster_common.postgresql.options import DATA_ROOT
 
 ROOT = Path("/")
 REWINDING = "rewinding"  # in place of a generation: the data is unusable

@@ -12,9 +12,9 @@ from xml.etree.ElementTree import Element
 from muster_agent.postgresql import pacemaker
 from muster_agent.postgresql.programs import StepError, log
 from muster_agent.postgresql.server import Server
-from muster_common import postgresql_options
 from muster_common.pacemaker import cib_reader
 from muster_common.pacemaker.values import is_true
+from muster_common.postgresql import options as postgresql_options
 
 _QUICK = 1.0  # seconds; clients have changed little during a checkpoint that took less
 _ROUNDS = 3

@@ -9,10 +9,11 @@ from muster_agent.postgresql.pacemaker import TOOLS
 from muster_agent.postgresql.programs import StepError, log
 from muster_agent.postgresql.rules import Record
 from muster_agent.postgresql.server import Server
-from muster_common import postgresql_options
 from muster_common.host.paths import Paths
 from muster_common.model.fence_exchange import Request
-from muster_common.pacemaker import cib_reader, commit_fence
+from muster_common.pacemaker import cib_reader
+from muster_common.postgresql import options as postgresql_options
+from muster_common.safety import commit_fence
 
 
 def run(words: Sequence[str]) -> int:

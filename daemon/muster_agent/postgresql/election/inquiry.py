@@ -9,7 +9,7 @@ from contextlib import suppress
 from muster_agent.postgresql.pacemaker import REPLICA, Pacemaker, View
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rules import Position, Record
-from muster_common.messages import postgresql as messages
+from muster_common.messages.stores import postgresql as messages
 from muster_common.pacemaker.attributes import WAL_END, WAL_QUESTION
 
 REPLAYING = "copying;progress;it replays its WAL"

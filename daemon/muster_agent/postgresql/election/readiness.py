@@ -16,7 +16,7 @@ from muster_agent.postgresql.pacemaker import (
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rules import Record
 from muster_agent.postgresql.server import Server
-from muster_common.messages import postgresql as messages
+from muster_common.messages.stores import postgresql as messages
 
 _CONFIRM = 5.0  # seconds between two failures, so that a restart is not reported
 

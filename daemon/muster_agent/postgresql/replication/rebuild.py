@@ -18,7 +18,7 @@ from muster_agent.postgresql.programs import StepError, log, output
 from muster_agent.postgresql.replication import slots, wal
 from muster_agent.postgresql.rules import NO_DATA, Record, has_diverged
 from muster_agent.postgresql.server import Server, State, system_id
-from muster_common.messages import postgresql as messages
+from muster_common.messages.stores import postgresql as messages
 
 _FIRST_PAUSE, _LONGEST_PAUSE = 5.0, 300.0  # seconds
 _RECHECK = 30.0  # seconds: the longest pause after a failure that cost the primary no checkpoint

@@ -30,7 +30,7 @@ from muster_agent.postgresql.restore.source import Request, Source, find_history
 from muster_agent.postgresql.restore.tail import archive_commits, read_unarchived
 from muster_agent.postgresql.server import Server
 from muster_agent.postgresql.settings import configuration
-from muster_common.postgresql_options import COPIES_TOPIC
+from muster_common.postgresql.options import COPIES_TOPIC
 from muster_common.replicas.model import TOPIC
 
 Document = dict[str, Any]

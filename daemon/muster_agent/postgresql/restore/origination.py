@@ -24,9 +24,9 @@ from muster_agent.postgresql.restore.examination import DefectError
 from muster_agent.postgresql.rules import Origin, Position, Record, Voters
 from muster_agent.postgresql.server import Server, system_id
 from muster_agent.postgresql.settings import configuration, secret, startup
-from muster_common.messages import postgresql as messages
 from muster_common.messages.message import Message
-from muster_common.postgresql_options import secret_name
+from muster_common.messages.stores import postgresql as messages
+from muster_common.postgresql.options import secret_name
 
 COPYING = report("copying")
 _FIRST_PAUSE, _LAST_PAUSE = 5.0, 3600.0  # seconds after a failed restore: each reads the archive

@@ -23,7 +23,7 @@ from muster_agent.postgresql.server import Server, system_id
 from muster_agent.postgresql.settings import configuration, startup
 from muster_agent.postgresql.timelines import Replacement
 from muster_common import atomic_files
-from muster_common.postgresql_options import COPIES_TOPIC
+from muster_common.postgresql.options import COPIES_TOPIC
 
 _PLAN = "plan.json"  # in the copy's folder, once that is complete
 _SHUTDOWN = 120.0  # seconds

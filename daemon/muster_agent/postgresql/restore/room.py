@@ -11,7 +11,7 @@ from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.restore.copies import measure_reserve
 from muster_agent.postgresql.restore.examination import Findings
 from muster_agent.postgresql.server import Server
-from muster_common.messages import postgresql as messages
+from muster_common.messages.stores import postgresql as messages
 
 HEADROOM = 1.1  # a standby asks for as much
 # SQL has no function for free space, and a standby can return only a program's exit status.

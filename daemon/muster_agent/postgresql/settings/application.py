@@ -12,8 +12,8 @@ from muster_agent.postgresql.pacemaker import View, report
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.server import Server
 from muster_common import atomic_files
-from muster_common.messages import postgresql_settings as messages
-from muster_common.postgresql_options import NO_SECRET
+from muster_common.messages.stores import postgresql_settings as messages
+from muster_common.postgresql.options import NO_SECRET
 
 TOPIC = "application"
 _LOCK = "SELECT pg_advisory_lock(hashtext('muster application'));"  # two jobs call this module

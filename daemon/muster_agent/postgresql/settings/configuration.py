@@ -13,7 +13,7 @@ from muster_agent.postgresql.programs import as_postgres, output
 from muster_agent.postgresql.rules import Record, Voters
 from muster_agent.postgresql.server import AUTHKEY, ROLE, SOCKETS, Server
 from muster_common import atomic_files
-from muster_common.postgresql_settings import RESERVED
+from muster_common.postgresql.settings import RESERVED
 
 if TYPE_CHECKING:
     from muster_agent.postgresql.archive.pgbackrest import Archive

@@ -8,8 +8,8 @@ from muster_agent.postgresql import selinux
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.server import Server
 from muster_agent.postgresql.settings import configuration, startup, trial
-from muster_common import postgresql_settings
-from muster_common.postgresql_options import Options
+from muster_common.postgresql import settings as postgresql_settings
+from muster_common.postgresql.options import Options
 
 _RUNNING = """SELECT lower(name), setting FROM pg_settings
 WHERE context = 'postmaster' AND coalesce(sourcefile, '') NOT LIKE '%/postgresql.auto.conf'"""

@@ -14,9 +14,10 @@ from muster_agent.postgresql.directory import damage
 from muster_agent.postgresql.programs import StepError, as_postgres, log, output
 from muster_agent.postgresql.server import Server
 from muster_agent.postgresql.settings import configuration, trial
-from muster_common import atomic_files, postgresql_settings
-from muster_common.postgresql_options import STARTED, Options
-from muster_common.postgresql_settings import Settings
+from muster_common import atomic_files
+from muster_common.postgresql import settings as postgresql_settings
+from muster_common.postgresql.options import STARTED, Options
+from muster_common.postgresql.settings import Settings
 
 MEMORY = "settings.json"  # in the resource's directory
 _RETRY = 120.0  # seconds after which a trial is repeated: a library may have been installed

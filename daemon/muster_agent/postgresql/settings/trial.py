@@ -21,7 +21,7 @@ from muster_agent.postgresql import processes, programs, selinux
 from muster_agent.postgresql.programs import StepError, as_postgres, output
 from muster_agent.postgresql.server import Server
 from muster_agent.postgresql.settings import configuration
-from muster_common import postgresql_settings
+from muster_common.postgresql import settings as postgresql_settings
 from muster_common.process import Result
 
 SCRATCH, MEMORY = Path("/var/tmp"), Path("/proc/meminfo")  # noqa: S108 - with mkdtemp

@@ -18,12 +18,12 @@ from muster_agent.postgresql.scores import Fitness
 from muster_agent.postgresql.server import Server
 from muster_agent.postgresql.settings import application, configuration, rollout, startup
 from muster_agent.postgresql.settings.rollout import Situation, Stage, Step
-from muster_common import postgresql_settings
-from muster_common.messages import postgresql_settings as messages
 from muster_common.messages.message import Message
+from muster_common.messages.stores import postgresql_settings as messages
 from muster_common.pacemaker.attributes import SETTINGS_CONSENT, SETTINGS_STAGE
-from muster_common.postgresql_options import OptionError
-from muster_common.postgresql_settings import Settings
+from muster_common.postgresql import settings as postgresql_settings
+from muster_common.postgresql.options import OptionError
+from muster_common.postgresql.settings import Settings
 from muster_common.safety import activity, holds
 
 TOPIC = "settings"

@@ -7,7 +7,7 @@ from botocore.exceptions import ClientError
 from typing_extensions import override
 
 from muster_common.errors import CloudError, CloudErrorKind
-from muster_common.messages.auto_scaling import GROUP_UNKNOWN
+from muster_common.messages.cloud.auto_scaling import GROUP_UNKNOWN
 from muster_common.model.scaling_group import GroupInstance, Hook, Lifecycle, Refresh, ScalingGroup
 from musterd.adapters.aws.session import Aws, error_code
 from musterd.interfaces.ports import ScalingGroups

@@ -7,7 +7,7 @@ from botocore.exceptions import ClientError
 from typing_extensions import override
 
 from muster_common.errors import CloudError, CloudErrorKind
-from muster_common.messages.aws import INSTANCE_INCOMPLETE
+from muster_common.messages.cloud.aws import INSTANCE_INCOMPLETE
 from muster_common.messages.spec import ELASTIC_IP_UNKNOWN
 from muster_common.model.api_path import ApiPath
 from muster_common.model.cloud import (

@@ -15,7 +15,7 @@ from typing_extensions import override
 from yarl import URL
 
 from muster_common.errors import MetadataError, TagsOffError
-from muster_common.messages import aws as messages
+from muster_common.messages.cloud import aws as messages
 from muster_common.messages.phases import METADATA_INCOMPLETE
 from musterd.interfaces.ports import Clock, Metadata, Random
 

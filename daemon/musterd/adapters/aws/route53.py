@@ -6,7 +6,11 @@ from botocore.exceptions import ClientError
 from typing_extensions import override
 
 from muster_common.errors import CloudError, CloudErrorKind
-from muster_common.messages.dns_names import HOSTED_ZONE_UNKNOWN, NAME_OCCUPIED, NAME_OUTSIDE_ZONE
+from muster_common.messages.cloud.dns_names import (
+    HOSTED_ZONE_UNKNOWN,
+    NAME_OCCUPIED,
+    NAME_OUTSIDE_ZONE,
+)
 from muster_spec.spec.addresses import DnsName
 from musterd.adapters.aws.session import Aws, error_code
 from musterd.interfaces.ports import HostedZones

@@ -33,7 +33,7 @@ from typing_extensions import override
 
 from muster_common.aws import aws_errors, imds
 from muster_common.errors import CloudError, CloudErrorKind
-from muster_common.messages import aws as messages
+from muster_common.messages.cloud import aws as messages
 from musterd.adapters.aws import clock_skew, shared_tls
 
 if TYPE_CHECKING:

@@ -16,11 +16,11 @@ from typing import TYPE_CHECKING
 from botocore.exceptions import ClientError
 from typing_extensions import override
 
-from muster_common import saved_text
 from muster_common.aws import new_secrets
 from muster_common.aws.aws_errors import DENIED
 from muster_common.errors import CloudError, SecretError, SecretMissingError
-from muster_common.messages import aws as messages
+from muster_common.messages.cloud import aws as messages
+from muster_common.text import saved_text
 from muster_spec.spec.schema import Secret, SecretSource
 from musterd.adapters.aws.ec2 import Ec2
 from musterd.adapters.aws.session import Aws, error_code

@@ -19,7 +19,7 @@ from typing_extensions import override
 from muster_common import paths
 from muster_common.host.file_watch import FileWatch
 from muster_common.model.cluster import ClusterState
-from muster_common.model.supervision import (
+from muster_common.model.reports.supervision import (
     REPORT_FILE,
     VERIFIED_FILE,
     VERIFIED_WITHIN,

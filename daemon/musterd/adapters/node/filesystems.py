@@ -8,7 +8,7 @@ from pathlib import Path
 
 from muster_common import data_directories
 from muster_common.host import mounts
-from muster_common.model.disks import Filesystem
+from muster_common.model.reports.disks import Filesystem
 
 # Not `/` itself: on an image-based system that is always full and read-only.
 DIRECTORIES = (

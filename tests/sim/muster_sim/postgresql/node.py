@@ -21,7 +21,7 @@ from muster_agent.postgresql.runtime import Runtime
 from muster_agent.postgresql.settings import configuration, startup, tuning
 from muster_common import atomic_files
 from muster_common.errors import AgentError
-from muster_common.postgresql_options import NO_SECRET, Options
+from muster_common.postgresql.options import NO_SECRET, Options
 from muster_sim.postgresql import restores, sql, tools
 from muster_sim.postgresql.database import (
     DATA,

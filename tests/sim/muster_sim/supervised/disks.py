@@ -1,7 +1,7 @@
 """The disk check's probes and its channel, answered from the world."""
 
 from disk_ports import DATA, ROOT, STALLED, Disks
-from muster_common.postgresql_options import DATA_ROOT
+from muster_common.postgresql.options import DATA_ROOT
 
 MOUNTS = {"/": ROOT, DATA_ROOT: DATA}
 

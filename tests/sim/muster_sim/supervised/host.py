@@ -5,7 +5,7 @@ from functools import partial
 
 from muster_common.host.systemd import COROSYNC, PACEMAKER
 from muster_common.model.cloud import Contact
-from muster_common.model.disks import Filesystem
+from muster_common.model.reports.disks import Filesystem
 from muster_sim.supervised.clock import Event
 from muster_sim.supervised.disks import Channel, Prober
 from muster_sim.supervised.formats import ADDRESS

@@ -8,7 +8,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from unittest import mock
 
-from muster_common.model.supervision import Hold
+from muster_common.model.reports.supervision import Hold
 from muster_common.model.work_mark import LIFETIME, WORKS
 from muster_common.pacemaker.attributes import DISK_STANDBY
 from muster_sim.run import Verdict

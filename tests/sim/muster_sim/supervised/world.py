@@ -8,7 +8,7 @@ from xml.etree.ElementTree import Element
 
 from muster_common.host import cluster_mark
 from muster_common.host.paths import Paths
-from muster_common.model.supervision import REPORT_FILE
+from muster_common.model.reports.supervision import REPORT_FILE
 from muster_common.pacemaker.transition import Action
 from muster_common.paths import CRM_MON_FILE
 from muster_sim.supervised import cib as model

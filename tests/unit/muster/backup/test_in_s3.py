@@ -17,7 +17,7 @@ from muster.cli import main as cli
 from muster.cluster import root_helper
 from muster_common.aws.s3 import Stored
 from muster_common.errors import CloudError, CloudErrorKind
-from muster_common.messages.backups import S3_OBJECT_EXISTS
+from muster_common.messages.stores.backups import S3_OBJECT_EXISTS
 
 FOLDER = "s3://backups/muster/web/"
 

@@ -22,12 +22,13 @@ from muster.cluster import root_helper
 from muster.drill import live, services
 from muster.errors import ClientError
 from muster_common import nvme, process
-from muster_common.messages.local_data import ONLY_COPY
-from muster_common.model.local_data import Cause, LocalData
-from muster_common.pacemaker import cluster_state, volume_switches
+from muster_common.messages.stores.local_data import ONLY_COPY
+from muster_common.model.reports.local_data import Cause, LocalData
+from muster_common.pacemaker import cluster_state
 from muster_common.pacemaker.live import Tools
 from muster_common.pacemaker.transition import Action
-from muster_common.pacemaker.volume_switches import VolumeSwitch
+from muster_common.records import volume_switches
+from muster_common.records.volume_switches import VolumeSwitch
 
 # --- restore ---
 

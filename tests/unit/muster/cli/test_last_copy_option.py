@@ -10,8 +10,8 @@ import played_pacemaker
 from muster.cli import main as cli
 from muster.client import Client
 from muster.errors import ClientError
-from muster_common.messages.local_data import ONLY_COPY
-from muster_common.model.local_data import Cause, LocalData
+from muster_common.messages.stores.local_data import ONLY_COPY
+from muster_common.model.reports.local_data import Cause, LocalData
 from muster_common.pacemaker.attributes import ACCEPTS_LOSS
 
 DONE = {"id": "a1", "verb": "x", "state": "done", "detail": "done"}

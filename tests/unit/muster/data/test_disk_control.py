@@ -17,7 +17,7 @@ from muster.cli.context import Context
 from muster.data import deletion, kinds, sites
 from muster.data.disk import kind
 from muster.errors import FailedError
-from muster_common.pacemaker import volume_switches
+from muster_common.records import volume_switches
 
 __all__ = ["aws", "ca_directory", "machines", "region", "running", "timing", "world"]
 

@@ -33,7 +33,7 @@ from muster_common import nvme
 from muster_common.errors import HelperError
 from muster_common.model.cluster import ClusterState
 from muster_common.model.placement import ClusterResource, ResourceState
-from muster_common.pacemaker import volume_switches
+from muster_common.records import volume_switches
 from muster_helper.checks.ec2_resources import _choose_volume
 from muster_helper.system.ec2_instance import Owned
 

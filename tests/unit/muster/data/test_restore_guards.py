@@ -19,7 +19,7 @@ from fake_ec2.testing import aws, ca_directory, machines, region, running, timin
 from muster.data.disk import ebs, kind
 from muster.data.model import RestoreRequest
 from muster.errors import ClientError
-from muster_common.pacemaker import volume_switches
+from muster_common.records import volume_switches
 
 __all__ = ["aws", "ca_directory", "machines", "region", "running", "timing", "world"]
 

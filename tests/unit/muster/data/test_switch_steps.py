@@ -18,7 +18,7 @@ from muster.errors import ClientError
 from muster_common import nvme
 from muster_common.model.cluster import ClusterState
 from muster_common.model.placement import ClusterResource, ResourceState
-from muster_common.pacemaker import volume_switches
+from muster_common.records import volume_switches
 
 OLD, NEW, THIRD = "vol-0a", "vol-0b", "vol-0c"
 DB = ClusterResource("db", "systemd:db", "", ResourceState.STARTED, "a")

@@ -9,8 +9,8 @@ from muster.cluster import drill_marks
 from muster.drill import page, text
 from muster.drill.plan import Action
 from muster_common.messages import drill as messages
-from muster_common.model import unconfirmed
-from muster_common.model.local_data import Cause, LocalData
+from muster_common.model.reports import unconfirmed
+from muster_common.model.reports.local_data import Cause, LocalData
 from muster_common.pacemaker import data_request
 from muster_common.pacemaker.data_request import Answer, Reply, Request, Verb
 from played_drill import DB, MOUNT, SITE, STORED, VIP, WEB, WITH_DB, Played, group, primitive

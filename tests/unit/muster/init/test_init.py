@@ -20,7 +20,7 @@ from muster.cli.context import Context
 from muster.commands import init as command
 from muster.init import bundle, cost
 from muster_common import atomic_files
-from muster_common.postgresql_options import parse_archive
+from muster_common.postgresql.options import parse_archive
 from named_packages import ARM_RPM, DEB, package_in
 
 PACKAGING = Path(__file__).resolve().parents[4] / "packaging"

@@ -27,8 +27,8 @@ from muster.commands import init as command
 from muster.init import install_script, service_options
 from muster.init.service_options import LONGEST
 from muster_check import checker
-from muster_common.messages import storage
 from muster_common.messages.check import SERVING_CHECK_THROUGH_BALANCER
+from muster_common.messages.stores import storage
 from named_packages import ARM_RPM, DEB, package_in
 
 SHOP, DATA, SURVIVE = ("shop", "--port=8080"), "--data=/srv/shop", "--survive-zone-loss"

@@ -13,7 +13,7 @@ import postgresql_servers
 from muster_agent.postgresql import processes, programs, server
 from muster_agent.postgresql.archive import ownership
 from muster_agent.postgresql.directory import storage
-from muster_common.postgresql_options import Options
+from muster_common.postgresql.options import Options
 from played_database import PlayedDatabase
 from postgresql_restores import Operator
 from postgresql_versions import NEWER, OLDEST, VARIANTS

@@ -9,7 +9,7 @@ from muster_agent.postgresql.election import promotion
 from muster_agent.postgresql.pacemaker import OVERRIDE, REPLICA, SCORE, Pacemaker
 from muster_agent.postgresql.programs import Job
 from muster_agent.postgresql.rules import Position
-from muster_common.messages import postgresql as messages
+from muster_common.messages.stores import postgresql as messages
 from muster_common.pacemaker.attributes import WAL_END, WAL_QUESTION
 from postgresql_servers import wait_for
 

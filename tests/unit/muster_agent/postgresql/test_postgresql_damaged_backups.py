@@ -9,8 +9,8 @@ from muster_agent.postgresql.archive import archiving, pgbackrest
 from muster_agent.postgresql.pacemaker import OVERRIDE, REPLICA
 from muster_agent.postgresql.settings import configuration
 from muster_agent.postgresql.timelines import History, name_history
-from muster_common.messages import postgresql as messages
-from muster_common.postgresql_options import BACKUP_TOPIC, DAMAGE_TOPIC
+from muster_common.messages.stores import postgresql as messages
+from muster_common.postgresql.options import BACKUP_TOPIC, DAMAGE_TOPIC
 from played_pgbackrest import Repository, fork, name
 from postgresql_archive import await_archive, damage_page, elect, lose_all_nodes, replace_all_nodes
 

@@ -16,7 +16,7 @@ from muster.data.text import format_time
 from muster.errors import ClientError
 from muster_agent.postgresql.restore import copies
 from muster_agent.postgresql.timelines import Replacement
-from muster_common.postgresql_options import COPIES_TOPIC
+from muster_common.postgresql.options import COPIES_TOPIC
 from muster_common.replicas.model import TOPIC
 from played_database import BACKUP, RECORD
 from played_pgbackrest import fork, name

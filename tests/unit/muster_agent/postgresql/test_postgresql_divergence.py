@@ -10,7 +10,7 @@ from muster_agent.postgresql.pacemaker import OVERRIDE, UNUSABLE, Pacemaker
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.replication import rebuild
 from muster_agent.postgresql.server import Server
-from muster_common.messages import postgresql as messages
+from muster_common.messages.stores import postgresql as messages
 from postgresql_servers import wait_for
 
 FILL = "INSERT INTO public.batch SELECT generate_series(1, 3000); SELECT pg_switch_wal();"

@@ -18,7 +18,7 @@ from muster_agent.postgresql.settings import configuration
 from muster_agent.postgresql.standby import Standby
 from muster_agent.postgresql.timelines import History, name_history
 from muster_common.aws import aws_errors
-from muster_common.messages import postgresql as messages
+from muster_common.messages.stores import postgresql as messages
 from played_pgbackrest import fork, name
 from postgresql_archive import await_archive
 from postgresql_servers import wait_for

@@ -13,7 +13,7 @@ from muster_agent.postgresql.rules import Position
 from muster_agent.postgresql.server import State
 from muster_agent.postgresql.settings import secret
 from muster_agent.postgresql.timelines import name_history
-from muster_common.messages import postgresql as messages
+from muster_common.messages.stores import postgresql as messages
 from played_pgbackrest import fork
 
 

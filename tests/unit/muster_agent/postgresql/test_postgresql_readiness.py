@@ -7,7 +7,7 @@ from muster_agent.postgresql.pacemaker import Member, Pacemaker, View
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rules import Record, Voters
 from muster_agent.postgresql.server import Server
-from muster_common.messages import postgresql as messages
+from muster_common.messages.stores import postgresql as messages
 
 RECORD = Record("7", "aa", "b", Voters.of("ac"))
 DENIED = 'psql: error: connection to server at "c" failed: FATAL: permission denied for database'

@@ -18,7 +18,7 @@ from muster_agent.postgresql.rules import Position, Record, Voters
 from muster_agent.postgresql.server import State
 from muster_agent.postgresql.settings import configuration, startup
 from muster_agent.postgresql.standby import Standby
-from muster_common.messages import postgresql as messages
+from muster_common.messages.stores import postgresql as messages
 from postgresql_servers import wait_for
 
 RECORD = Record("7", "aa", "b", Voters(("a", "c")), Position(2, 500), timeline=2)

@@ -10,7 +10,7 @@ from muster_agent.postgresql import upkeep
 from muster_agent.postgresql.pacemaker import Pacemaker
 from muster_agent.postgresql.replication import slots
 from muster_agent.postgresql.replication.slots import Local, Slot
-from muster_common.messages import postgresql as messages
+from muster_common.messages.stores import postgresql as messages
 from postgresql_servers import wait_for
 
 B = slots.name("b")

@@ -16,7 +16,7 @@ from muster_agent.postgresql.restore import latest
 from muster_agent.postgresql.rules import Position, Record, Voters
 from muster_agent.postgresql.server import Server, State, system_id
 from muster_agent.postgresql.settings import configuration, secret
-from muster_common.messages import postgresql as messages
+from muster_common.messages.stores import postgresql as messages
 
 CREATED, ARCHIVED = 5, 6
 RECORD = Record("7", "aa", "b", Voters(("c",)), timeline=2)

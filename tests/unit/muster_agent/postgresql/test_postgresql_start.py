@@ -14,9 +14,9 @@ from muster_agent.postgresql.settings.startup import Memory
 from muster_agent.postgresql.settings.tuning import Tuning
 from muster_agent.postgresql.standby import Standby
 from muster_agent.postgresql.timelines import name_history
-from muster_common import postgresql_settings
 from muster_common.pacemaker.attributes import OPTIONS_READ, SETTINGS_STAGE
-from muster_common.postgresql_options import OptionError, digest
+from muster_common.postgresql import settings as postgresql_settings
+from muster_common.postgresql.options import OptionError, digest
 from played_database import BACKUP, RECORD, write_database
 from played_pgbackrest import SIZE, fork, name
 

@@ -12,7 +12,7 @@ from muster_agent.postgresql.rules import Position
 from muster_agent.postgresql.server import Server
 from muster_agent.postgresql.settings import configuration
 from muster_agent.postgresql.timelines import History, Replacement
-from muster_common.messages import postgresql as messages
+from muster_common.messages.stores import postgresql as messages
 from postgresql_archive import await_archive, elect, replace_all_nodes
 from postgresql_servers import wait_for
 

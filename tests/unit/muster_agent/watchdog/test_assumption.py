@@ -8,7 +8,7 @@ import pytest
 from muster_agent.watchdog import fence
 from muster_common.corosync.corosync_conf import parse
 from muster_common.errors import AgentError
-from muster_common.messages.fallback import NOT_ASSUMED
+from muster_common.messages.cloud.fallback import NOT_ASSUMED
 from muster_common.pacemaker import fallback
 from watchdog_node import CIB, conf, put
 

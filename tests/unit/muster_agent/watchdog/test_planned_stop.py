@@ -3,7 +3,7 @@
 import pytest
 
 from muster_common.errors import AgentError
-from muster_common.messages import fallback as messages
+from muster_common.messages.cloud import fallback as messages
 from muster_common.pacemaker import fallback
 from muster_common.pacemaker.attributes import STOPPING, UNARMED
 from watchdog_node import conf

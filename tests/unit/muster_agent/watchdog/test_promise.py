@@ -6,7 +6,7 @@ import pytest
 
 from muster_agent.watchdog import boot
 from muster_common.errors import AgentError
-from muster_common.messages import fallback as messages
+from muster_common.messages.cloud import fallback as messages
 from muster_common.pacemaker import fallback
 from watchdog_node import conf, put
 

@@ -32,10 +32,10 @@ from muster_agent.postgresql.settings import tuning
 from muster_api.constants import Work
 from muster_common.errors import MusterError
 from muster_common.host.runner import RunResult
-from muster_common.model.local_data import Cause, LocalData
 from muster_common.model.reboot_mark import RebootMark, Stage
+from muster_common.model.reports.local_data import Cause, LocalData
+from muster_common.model.reports.supervision import Remedy
 from muster_common.model.scaling_group import Takeover
-from muster_common.model.supervision import Remedy
 from muster_common.pacemaker import attributes, cluster_state, data_request, kill_request
 from muster_common.safety import activity, holds
 from muster_common.safety.activity import MARKED, Kind

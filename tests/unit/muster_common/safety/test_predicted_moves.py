@@ -4,8 +4,8 @@ from xml.etree.ElementTree import XML
 
 import pytest
 
-from muster_common.model.local_data import Cause, LocalData
 from muster_common.model.placement import ClusterResource, ResourceState
+from muster_common.model.reports.local_data import Cause, LocalData
 from muster_common.pacemaker.transition import Action
 from muster_common.safety import local_data, moves
 from muster_common.safety.last_copy import Request

@@ -5,7 +5,7 @@ from xml.etree.ElementTree import fromstring
 
 import pytest
 
-from muster_common.messages.data import DIRECTORY_IS_MOUNTED
+from muster_common.messages.stores.data import DIRECTORY_IS_MOUNTED
 from muster_common.messages.tables.data import DATA_MOVES, DEVICE_TAKEN, DISK_NOT_ATTACHED
 from muster_helper.checks import data, founding_keys, requirements
 from muster_helper.system.ec2_instance import Owned

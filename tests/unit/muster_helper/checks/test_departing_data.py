@@ -14,11 +14,11 @@ from fake_node import IDENTITY, MEMBERS
 from formed import NEWCOMER, OTHER, TAGS, departure, digest, form, with_members
 from muster_common.errors import HelperError
 from muster_common.host.runner import RunResult
-from muster_common.messages.auto_scaling import DEPARTURE_STOPS_SERVICE
+from muster_common.messages.cloud.auto_scaling import DEPARTURE_STOPS_SERVICE
 from muster_common.messages.cluster import last_copy as messages
-from muster_common.messages.local_data import ONLY_COPY
-from muster_common.model.local_data import Cause, LocalData
+from muster_common.messages.stores.local_data import ONLY_COPY
 from muster_common.model.reboot_mark import RebootMark, Stage
+from muster_common.model.reports.local_data import Cause, LocalData
 from muster_common.model.scaling_group import Takeover
 from muster_common.pacemaker.attributes import ACCEPTS_LOSS, LEAVES, REBOOTS, TAKEOVER
 from muster_helper import for_root

@@ -10,9 +10,9 @@ from formed import OTHER, departure, form
 from muster.cluster import last_copy as client
 from muster_common.host.runner import RunResult
 from muster_common.messages.cluster import last_copy as messages
-from muster_common.messages.local_data import ONLY_COPY
-from muster_common.model.local_data import Cause, LocalData
+from muster_common.messages.stores.local_data import ONLY_COPY
 from muster_common.model.reboot_mark import RebootMark, Stage
+from muster_common.model.reports.local_data import Cause, LocalData
 from muster_common.pacemaker.attributes import ACCEPTS_LOSS, REBOOTS
 from muster_common.safety.last_copy import Request
 from muster_helper import for_root

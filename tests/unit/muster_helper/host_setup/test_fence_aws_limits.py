@@ -6,7 +6,7 @@ import pytest
 from boto3 import Session
 
 from fake_node import SPEC
-from muster_common.messages.fence_agent import FENCE_AWS_UNLIMITED
+from muster_common.messages.cloud.fence_agent import FENCE_AWS_UNLIMITED
 from muster_common.model.steps import Verb
 from muster_helper.host_setup.prepare_node import prepare
 from muster_helper.survey import survey

@@ -15,14 +15,14 @@ from fake_node import MEMBERS, SPEC
 from muster_common import nvme
 from muster_common.errors import HelperError
 from muster_common.host.runner import HardenedRunner, RunResult
-from muster_common.messages import data as messages
-from muster_common.messages.restore_points import NEW_VOLUME_UNSEEN
+from muster_common.messages.stores import data as messages
+from muster_common.messages.stores.restore_points import NEW_VOLUME_UNSEEN
+from muster_common.messages.stores.volume_changes import VOLUME_SHRINKS
 from muster_common.messages.tables.data import DATA_MOVES, DEVICE_TAKEN, DISK_NOT_ATTACHED
 from muster_common.messages.tables.founding import DISK_PROPERTY_FIXED
-from muster_common.messages.volume_changes import VOLUME_SHRINKS
-from muster_common.pacemaker import data_ledger, volume_switches
 from muster_common.pacemaker.attributes import UNDER_WAY
-from muster_common.pacemaker.data_ledger import LedgerEntry
+from muster_common.records import data_ledger, volume_switches
+from muster_common.records.data_ledger import LedgerEntry
 from muster_helper import for_root
 from muster_helper.cluster import store_query
 from muster_helper.maintenance.apply_plan import apply

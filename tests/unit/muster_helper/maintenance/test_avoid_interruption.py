@@ -7,7 +7,7 @@ import pytest
 from fake_member import FakeMember
 from fake_node import EMPTY_CIB, IDENTITY, LAY, MEMBERS, NO_TAGS
 from muster_common.host.runner import RunResult
-from muster_common.messages.aws import EVENT_NOT_OVER, EVENT_UNKNOWN
+from muster_common.messages.cloud.aws import EVENT_NOT_OVER, EVENT_UNKNOWN
 from muster_common.messages.cluster import running as messages
 from muster_common.model.reboot_mark import RebootMark, Stage
 from muster_common.pacemaker.attributes import REBOOTS

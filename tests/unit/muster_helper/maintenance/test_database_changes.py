@@ -12,7 +12,7 @@ from muster_common.errors import HelperError
 from muster_common.host.runner import RunResult
 from muster_common.model.config_diff import Comparison
 from muster_common.pacemaker.transition import Action
-from muster_common.postgresql_options import AGENT
+from muster_common.postgresql.options import AGENT
 from muster_helper.maintenance import database_changes
 from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Cluster, Spec

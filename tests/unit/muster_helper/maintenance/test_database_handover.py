@@ -5,8 +5,8 @@ from xml.etree.ElementTree import XML
 
 import pytest
 
-from muster_common import postgresql_options
 from muster_common.host.runner import RunResult
+from muster_common.postgresql import options as postgresql_options
 from muster_helper.maintenance import database_handover
 
 OLD, NEW = {"extensions": "citext"}, {"extensions": "citext hstore"}

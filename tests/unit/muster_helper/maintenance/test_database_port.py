@@ -11,11 +11,11 @@ import pytest
 
 from muster_common.errors import HelperError
 from muster_common.host.runner import RunResult
-from muster_common.messages import postgresql_settings as messages
 from muster_common.messages.host import EC2_NOT_ANSWERING
+from muster_common.messages.stores import postgresql_settings as messages
 from muster_common.model.cloud import Contact, GroupRule
 from muster_common.model.config_diff import Comparison
-from muster_common.postgresql_options import AGENT
+from muster_common.postgresql.options import AGENT
 from muster_helper.maintenance import database_changes, database_port
 from muster_spec.protocol.members import Member
 from muster_spec.spec.addresses import Balancer

@@ -7,6 +7,7 @@ import pytest
 from fake_member import FakeMember
 from fake_node import EMPTY_CIB, IDENTITY, LAY, MEMBERS, FakeNode
 from muster_common.host.runner import RunResult
+from muster_common.messages.cloud.fallback import TEST_ONLY_ASSUMED
 from muster_common.messages.cluster.files import CLUSTER_DIFFERS
 from muster_common.messages.cluster.running import (
     CLUSTER_NOT_RUNNING,
@@ -15,7 +16,6 @@ from muster_common.messages.cluster.running import (
     FENCE_OF_STRANGER,
     FENCE_UNSAFE,
 )
-from muster_common.messages.fallback import TEST_ONLY_ASSUMED
 from muster_common.messages.message import Message
 from muster_helper.bootstrap.start_cluster import start
 from muster_helper.bootstrap.write_cluster_files import lay

@@ -4,7 +4,7 @@ import pytest
 
 from fake_node import IDENTITY, MEMBERS
 from formed import OTHER, TAGS, digest, form
-from muster_common.messages import auto_scaling as messages
+from muster_common.messages.cloud import auto_scaling as messages
 from muster_common.messages.cluster.membership import LAST_PAIR, LEAVE_MISSED
 from muster_common.pacemaker.attributes import TAKEOVER
 from muster_helper.maintenance.follow_group import depart, take_over

@@ -19,7 +19,7 @@ from fake_member import FakeMember
 from muster_check import policy
 from muster_common.aws import volume_changes
 from muster_common.errors import HelperError
-from muster_common.messages import volume_changes as messages
+from muster_common.messages.stores import volume_changes as messages
 from muster_common.messages.tables.founding import DISK_PROPERTY_FIXED
 from muster_helper.maintenance.apply_plan import apply
 from muster_helper.maintenance.diff_config import compare

@@ -17,7 +17,7 @@ from muster_common.host import cluster_files, cluster_mark
 from muster_common.host.runner import RunResult
 from muster_common.messages.cluster import restoring as messages
 from muster_common.messages.cluster.membership import NOT_OF_CLUSTER
-from muster_common.model.readiness import ClusterFile
+from muster_common.model.reports.readiness import ClusterFile
 from muster_helper.bootstrap.write_cluster_files import lay
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.maintenance.restore_files import challenge, restore_files, share_files

@@ -7,7 +7,8 @@ import pytest
 
 import generated_specs
 from muster_common.model.migration import LEVEL
-from muster_common.pacemaker import cib_reader, commit_fence
+from muster_common.pacemaker import cib_reader
+from muster_common.safety import commit_fence
 from muster_helper.migration.configuration import STEPS, is_outdated, migrated
 from muster_spec.cib.canonical import normal
 from muster_spec.plan import diff, read

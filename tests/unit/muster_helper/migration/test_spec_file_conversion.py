@@ -10,7 +10,7 @@ import pytest
 from muster_common.errors import SettingsError
 from muster_common.host import cluster_files, cluster_mark
 from muster_common.host.paths import Paths
-from muster_common.model.readiness import ClusterFile
+from muster_common.model.reports.readiness import ClusterFile
 from muster_common.paths import KEPT_USER_DATA
 from muster_helper.migration.__main__ import STEPS
 from muster_helper.migration.spec_file import convert_spec, convert_token, save_user_data

@@ -7,8 +7,8 @@ from xml.etree import ElementTree
 import pytest
 
 from generated_specs import problems
-from muster_common import toml_writer
 from muster_common.corosync import corosync_conf
+from muster_common.text import toml_writer
 from muster_spec.plan import read
 from muster_spec.plan.export import exported
 from muster_spec.spec.loader import of_tables, tables_of

@@ -7,8 +7,9 @@ import pytest
 
 from generated_specs import problems
 from muster_check import checker
-from muster_common import health_commands, health_probes
-from muster_common.health_checks import Target, shell_for
+from muster_common.health import commands as health_commands
+from muster_common.health import probes as health_probes
+from muster_common.health.checks import Target, shell_for
 from muster_common.messages import services as messages
 from muster_common.redaction import command_line
 from muster_spec.spec import loader

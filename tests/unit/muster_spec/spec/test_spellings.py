@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from muster_common.durations import milliseconds
+from muster_common.text.durations import milliseconds
 from muster_spec.protocol.members import Member
 from muster_spec.spec import loader, node_names, tags
 from muster_spec.spec.schema import Tags

@@ -6,7 +6,7 @@ import pytest
 
 from generated_specs import commands, compared, exported_from, made, problems
 from muster_common.errors import SettingsError
-from muster_common.messages import balancers as messages
+from muster_common.messages.cloud import balancers as messages
 from muster_common.messages.spec import KEY_UNKNOWN, KEY_UNUSABLE
 from muster_spec.spec.addresses import Balancer
 from muster_spec.spec.loader import of_tables

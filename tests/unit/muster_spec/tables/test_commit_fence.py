@@ -5,7 +5,8 @@ from xml.etree.ElementTree import XML, SubElement
 import pytest
 
 from generated_specs import compared, made
-from muster_common.pacemaker import cib_reader, commit_fence
+from muster_common.pacemaker import cib_reader
+from muster_common.safety import commit_fence
 from muster_spec.spec import agent_sets
 from muster_spec.spec.loader import of_tables
 from muster_spec.tables.fencing import commits

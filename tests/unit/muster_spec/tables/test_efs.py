@@ -5,7 +5,7 @@ import tomllib
 import pytest
 
 from generated_specs import members
-from muster_common.messages.fallback import FALLBACK_UNSAFE
+from muster_common.messages.cloud.fallback import FALLBACK_UNSAFE
 from muster_common.messages.tables import efs as messages
 from muster_spec.plan.validate import validate
 from muster_spec.spec import loader

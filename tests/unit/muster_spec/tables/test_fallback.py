@@ -6,7 +6,7 @@ import pytest
 
 from generated_specs import commands, compared, live_cluster, made
 from muster_common.corosync.corosync_conf import parse
-from muster_common.messages import fallback as messages
+from muster_common.messages.cloud import fallback as messages
 from muster_common.pacemaker import cib_reader, fallback
 from muster_spec.plan.export import exported
 from muster_spec.plan.validate import validate

@@ -4,7 +4,7 @@ import pytest
 
 from generated_specs import commands, compared, exported_from, made, problems
 from muster_check import risks
-from muster_common.health_checks import CHECK_AGENT, SERVICE_AGENT, Target
+from muster_common.health.checks import CHECK_AGENT, SERVICE_AGENT, Target
 from muster_common.messages import services as messages
 from muster_spec.spec.loader import of_tables
 from muster_spec.tables.constraints import relations

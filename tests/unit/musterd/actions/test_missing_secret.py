@@ -7,7 +7,7 @@ from unittest.mock import AsyncMock
 import pytest
 
 from muster_common.errors import SecretError, SecretMissingError
-from muster_common.messages import aws as messages
+from muster_common.messages.cloud import aws as messages
 from muster_common.messages.cluster.health import MEMBERS_TOO_FEW
 from muster_common.messages.message import Problem
 from muster_common.model.cloud import Contact, InstanceState

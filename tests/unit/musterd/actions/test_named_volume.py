@@ -8,7 +8,7 @@ import pytest
 from tests.unit.musterd.status.test_snapshots import VOLUME, with_disk
 
 from muster_common import nvme
-from muster_common.messages.restore_points import NEW_VOLUME_UNSEEN
+from muster_common.messages.stores.restore_points import NEW_VOLUME_UNSEEN
 from muster_helper.checks import data
 from musterd.actions import plan_apply
 from musterd.events.node import SpecRead

@@ -8,7 +8,7 @@ from unittest.mock import AsyncMock
 
 from muster_common.errors import MetadataError
 from muster_common.interruption import announced
-from muster_common.messages.aws import (
+from muster_common.messages.cloud.aws import (
     EVENT_SCHEDULED,
     GROUP_TERMINATES,
     METADATA_SILENT,

@@ -8,7 +8,7 @@ from tests.unit.musterd.events.test_cluster_events import VIP, with_address
 
 from muster_common.model.cluster import ClusterState, PastFence, Start
 from muster_common.model.placement import ClusterNode, ClusterResource, NodeCondition, ResourceState
-from muster_common.model.supervision import Departure, Fault, Remedy, Repair, Supervision
+from muster_common.model.reports.supervision import Departure, Fault, Remedy, Repair, Supervision
 from musterd.events.cluster_events import derive_events
 from musterd.events.peers import ClusterSeen
 from samples import NAMES, NOW

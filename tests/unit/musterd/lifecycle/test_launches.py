@@ -23,7 +23,7 @@ from tests.unit.musterd.lifecycle.test_scaling import (
     with_database,
 )
 
-from muster_common.messages import auto_scaling as messages
+from muster_common.messages.cloud import auto_scaling as messages
 from muster_common.model.scaling_group import Refresh
 from musterd.lifecycle.scaling_rules import LONGEST_PAUSE, Act
 from musterd.status import scaling as status

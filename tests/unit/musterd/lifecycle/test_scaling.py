@@ -6,11 +6,10 @@ import pytest
 from tests.unit.musterd.operations.members import formed, says
 
 from identities import member
-from muster_common.messages import auto_scaling as messages
-from muster_common.messages import aws
+from muster_common.messages.cloud import auto_scaling as messages
+from muster_common.messages.cloud import aws
 from muster_common.messages.cluster.repairs import SPARE_AWAITED
 from muster_common.model.cluster import Phase
-from muster_common.model.local_data import Cause, LocalData
 from muster_common.model.placement import (
     ClusterNode,
     ClusterResource,
@@ -18,6 +17,7 @@ from muster_common.model.placement import (
     ResourceState,
 )
 from muster_common.model.repair import RepairResult
+from muster_common.model.reports.local_data import Cause, LocalData
 from muster_common.model.scaling_group import (
     HEALTH_CHECK,
     LAUNCH_HOOK,

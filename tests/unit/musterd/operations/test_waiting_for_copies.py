@@ -6,9 +6,9 @@ import pytest
 from tests.unit.musterd.operations.members import formed
 
 from muster_common.messages.cluster.last_copy import LAST_COPY, ONE_COPY_LEFT
-from muster_common.messages.local_data import ONLY_COPY
-from muster_common.model.local_data import Cause, LocalData, parse_attributes
+from muster_common.messages.stores.local_data import ONLY_COPY
 from muster_common.model.reboot_mark import RebootMark, Stage
+from muster_common.model.reports.local_data import Cause, LocalData, parse_attributes
 from muster_common.pacemaker.attributes import LOCAL_DATA
 from muster_common.pacemaker.placement import read_placement
 from muster_common.safety.last_copy import Request

@@ -6,7 +6,8 @@ from ipaddress import IPv4Address
 
 import pytest
 
-from muster_common.messages import aws, migration, peers, phases
+from muster_common.messages import migration, peers, phases
+from muster_common.messages.cloud import aws
 from muster_common.messages.host import CLOUD_SETUP_ON, PROGRAM_NOT_INSTALLED
 from muster_common.messages.message import Problem, Severity
 from muster_common.messages.spec import NO_CLUSTER_NAME

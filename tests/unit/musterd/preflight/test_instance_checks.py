@@ -5,9 +5,9 @@ from ipaddress import IPv4Address
 
 import pytest
 
-from muster_common.messages import aws
-from muster_common.messages.aws import PUBLIC_IP_NOT_RENEWED
-from muster_common.messages.fence_agent import SHUTDOWN_NOT_SKIPPED, SHUTDOWN_SKIP_REFUSED
+from muster_common.messages.cloud import aws
+from muster_common.messages.cloud.aws import PUBLIC_IP_NOT_RENEWED
+from muster_common.messages.cloud.fence_agent import SHUTDOWN_NOT_SKIPPED, SHUTDOWN_SKIP_REFUSED
 from muster_common.messages.message import Message
 from muster_common.messages.spec import ADDRESSES_TOO_MANY
 from muster_common.model.cloud import Attributes, Instance, InstanceType

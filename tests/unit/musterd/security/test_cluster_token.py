@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from muster_common.errors import PeerError, SecretError
-from muster_common.messages import aws as messages
+from muster_common.messages.cloud import aws as messages
 from musterd.security import cluster_keys, cluster_token
 from refused import refused
 

@@ -6,14 +6,14 @@ import pytest
 from tests.unit.musterd.status.test_public_status import WALL, findings, healthy, known
 
 from muster_common.messages.cluster.address_moves import BAN_KEPT, UNREACHABLE_MOVED
-from muster_common.model.address_watch import (
+from muster_common.model.reports.address_watch import (
     AddressHold,
     AddressMove,
     AddressReport,
     HeldAddress,
     KeptBan,
 )
-from muster_common.model.supervision import Supervision
+from muster_common.model.reports.supervision import Supervision
 from muster_monitor import notices
 from musterd.events.cluster_events import derive_events
 

@@ -6,7 +6,7 @@ import pytest
 from tests.unit.musterd.operations.members import formed
 
 from muster_common.aws import aws_errors
-from muster_common.messages.aws import PROFILE_MISSING
+from muster_common.messages.cloud.aws import PROFILE_MISSING
 from muster_common.messages.cluster.aws_changes import TAG_MISSING
 from muster_common.messages.tables.addresses import SOURCE_DEST_CHECK_ON
 from muster_spec.protocol.aws_fault import AwsFault, Need

@@ -5,8 +5,8 @@ from dataclasses import replace
 import pytest
 from tests.unit.musterd.status.test_public_status import findings, healthy, known
 
-from muster_common.model.backup import BackupReport
-from muster_common.model.supervision import Supervision
+from muster_common.model.reports.backup import BackupReport
+from muster_common.model.reports.supervision import Supervision
 from muster_spec.spec import loader
 from musterd.preflight import backup_checks
 from musterd.preflight.observations import Observations

@@ -10,8 +10,8 @@ from muster.client import goals
 from muster.display import status_view
 from muster.display.layout import Screen
 from muster_common.errors import CloudError, CloudErrorKind
-from muster_common.messages import balancers as messages
-from muster_common.messages.aws import DENIED
+from muster_common.messages.cloud import balancers as messages
+from muster_common.messages.cloud.aws import DENIED
 from muster_common.messages.message import Severity
 from muster_common.model.balancer import LoadBalancer, Target, TargetGroup
 from muster_common.model.cloud import GroupRule

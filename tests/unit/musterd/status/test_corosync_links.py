@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from tests.unit.musterd.status.test_public_status import findings, healthy, known
 
-from muster_common.model.supervision import Link, Supervision
+from muster_common.model.reports.supervision import Link, Supervision
 from muster_supervisor import readers
 
 __all__ = ["healthy", "known"]

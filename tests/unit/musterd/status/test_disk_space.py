@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from muster_common.messages import disk_space as messages
-from muster_common.model.disks import Alarm, DiskHold, Filesystem, NodeDisks, Trouble
-from muster_common.model.supervision import Supervision
+from muster_common.messages.stores import disk_space as messages
+from muster_common.model.reports.disks import Alarm, DiskHold, Filesystem, NodeDisks, Trouble
+from muster_common.model.reports.supervision import Supervision
 from muster_spec.protocol.disk_space import DiskAlarm, alarms
 from musterd.adapters.node import filesystems
 from musterd.events.peers import HelloReceived

@@ -7,7 +7,7 @@ import pytest
 
 from muster_common.messages import phases
 from muster_common.messages.cluster import retries as messages
-from muster_common.model.retries import Outlook
+from muster_common.model.reports.retries import Outlook
 from muster_common.pacemaker import cluster_state
 from muster_monitor import notices
 from musterd.status import failed_actions

@@ -6,8 +6,8 @@ from xml.etree.ElementTree import fromstring
 import pytest
 
 from muster.history.incidents import Event, Fence, incidents
-from muster_common.messages import fallback as messages
 from muster_common.messages import phases
+from muster_common.messages.cloud import fallback as messages
 from muster_common.model.cloud import InstanceState
 from muster_common.model.cluster import PastFence
 from muster_common.pacemaker import cluster_state

@@ -17,7 +17,7 @@ from tests.unit.musterd.status.test_public_status import (
 from muster_common.model.cloud import Instance, InstanceState
 from muster_common.model.cluster import Candidates, Phase
 from muster_common.model.placement import ClusterNode, NodeCondition, ResourceState
-from muster_common.model.supervision import Fault, Hold, Supervision
+from muster_common.model.reports.supervision import Fault, Hold, Supervision
 from musterd.events.peers import AddressMissed, AddressReached
 from musterd.state.node_state import ReceivedHello
 

@@ -9,9 +9,9 @@ from xml.etree.ElementTree import fromstring
 
 import pytest
 
-from muster_common.messages import local_data as messages
-from muster_common.model import unconfirmed, unit_reports
-from muster_common.model.local_data import Cause, LocalData, parse_attributes
+from muster_common.messages.stores import local_data as messages
+from muster_common.model.reports import unconfirmed, unit_reports
+from muster_common.model.reports.local_data import Cause, LocalData, parse_attributes
 from muster_common.pacemaker import cluster_state
 from muster_common.pacemaker.attributes import ACKNOWLEDGED, OLDER_COPY, UNCONFIRMED
 from muster_common.pacemaker.transition import Action

@@ -13,7 +13,7 @@ from tests.unit.muster.states import fenced
 from muster_api import models
 from muster_common.model.cluster import ClusterState, FailCount
 from muster_common.model.placement import ClusterResource, ResourceState
-from muster_common.model.supervision import Link, Supervision
+from muster_common.model.reports.supervision import Link, Supervision
 from musterd.status.metrics import metrics_of
 from promtool import promtool
 

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 import samples
-from muster_common.messages.aws import REFUSED
+from muster_common.messages.cloud.aws import REFUSED
 from muster_common.messages.cluster.running import ADDRESS_SETTLES, NODE_ON_STANDBY, STATE_BEGUN
 from muster_common.messages.peers import PEER_UNREACHABLE, PORT_NOT_SERVED
 from muster_common.messages.phases import (

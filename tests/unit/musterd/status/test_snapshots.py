@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 from tests.unit.musterd.operations.members import formed
 
-from muster_common.messages import restore_points as messages
+from muster_common.messages.stores import restore_points as messages
 from muster_common.model.cloud import ScheduledVolume, Volume, VolumeSnapshot
 from muster_monitor import health
 from muster_spec.spec.resources import Data, Resource

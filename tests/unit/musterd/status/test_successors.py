@@ -9,9 +9,9 @@ from muster_common.messages.cluster import health, restoring, successors
 from muster_common.messages.message import Severity
 from muster_common.model.cluster import Phase
 from muster_common.model.placement import ClusterNode, ClusterResource, NodeCondition, ResourceState
-from muster_common.model.readiness import ClusterFile, Lack
-from muster_common.model.supervision import Supervision
-from muster_common.model.unit_reports import parse_values
+from muster_common.model.reports.readiness import ClusterFile, Lack
+from muster_common.model.reports.supervision import Supervision
+from muster_common.model.reports.unit_reports import parse_values
 from muster_spec.protocol.node_facts import CorosyncConfig
 from musterd.lifecycle import damaged_files, follow_cluster
 from musterd.state.node_state import Fence

@@ -18,7 +18,7 @@ from botocore.parsers import ResponseParserError
 from fake_ec2 import Fault, Policy, Region
 from fake_ec2.model import Route, SpotRequest, State
 from muster_common.errors import CloudError, CloudErrorKind
-from muster_common.messages import aws as messages
+from muster_common.messages.cloud import aws as messages
 from muster_common.messages.message import Message
 from muster_common.messages.spec import ELASTIC_IP_UNKNOWN
 from muster_common.model.cloud import NO_TABLE, Attributes, GroupRule, InstanceState

@@ -8,7 +8,7 @@ import pytest
 from aiohttp import web
 
 from fake_ec2 import MetadataOptions, Region
-from muster_common.messages import aws as messages
+from muster_common.messages.cloud import aws as messages
 from muster_common.messages.message import Message
 from muster_common.messages.phases import IPV4_MISSING
 from musterd.adapters.aws.imds import Imds

@@ -6,7 +6,11 @@ import pytest
 
 from fake_ec2 import Region, testing
 from muster_common.errors import CloudError
-from muster_common.messages.dns_names import HOSTED_ZONE_UNKNOWN, NAME_OCCUPIED, NAME_OUTSIDE_ZONE
+from muster_common.messages.cloud.dns_names import (
+    HOSTED_ZONE_UNKNOWN,
+    NAME_OCCUPIED,
+    NAME_OUTSIDE_ZONE,
+)
 from muster_common.messages.message import Message
 from muster_spec.spec.addresses import DnsName
 from musterd.adapters.aws.route53 import Route53

@@ -13,7 +13,7 @@ from botocore.httpsession import DEFAULT_CA_BUNDLE
 
 from fake_ec2.faults import Fault
 from muster_common.errors import CloudError
-from muster_common.messages import aws as messages
+from muster_common.messages.cloud import aws as messages
 from musterd.adapters.aws import clock_skew
 
 

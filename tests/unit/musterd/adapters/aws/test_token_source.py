@@ -11,7 +11,7 @@ import pytest
 
 from fake_ec2 import Fault, Policy, Region
 from fake_ec2.policy import fill
-from muster_common.messages import aws as messages
+from muster_common.messages.cloud import aws as messages
 from muster_common.messages.message import Message
 from muster_spec.spec.schema import Secret, SecretSource
 from musterd.adapters.aws.session import Aws

@@ -3,9 +3,9 @@
 from collections.abc import Iterable
 from urllib.parse import parse_qsl, urlencode
 
-from muster_common.messages import local_data as messages
 from muster_common.messages.message import Problem
-from muster_common.model.unit_reports import Report
+from muster_common.messages.stores import local_data as messages
+from muster_common.model.reports.unit_reports import Report
 
 UNOBSERVED, UNWRITTEN = "unobserved", "unwritten"
 

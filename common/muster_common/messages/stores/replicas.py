@@ -2,8 +2,8 @@
 
 from collections.abc import Mapping
 
-from muster_common.messages import postgresql, postgresql_settings
 from muster_common.messages.message import Message
+from muster_common.messages.stores import postgresql, postgresql_settings
 
 _REPORTED: tuple[Message, ...] = (*postgresql.REPORTS, *postgresql_settings.REPORTS)
 

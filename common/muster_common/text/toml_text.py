@@ -5,8 +5,8 @@ import tomllib
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from muster_common import saved_text
-from muster_common.saved_text import MAX_BYTES, MAX_DEPTH, MAX_ITEMS
+from muster_common.text import saved_text
+from muster_common.text.saved_text import MAX_BYTES, MAX_DEPTH, MAX_ITEMS
 
 # Prefix of a comment in which muster-user-data records an error: `CODE;WHERE`.
 NOTE = "# mistake: "

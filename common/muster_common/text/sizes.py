@@ -2,7 +2,7 @@
 
 import re
 
-from muster_common import saved_text
+from muster_common.text import saved_text
 
 
 def parse_gib(text: str) -> int | None:

@@ -8,7 +8,7 @@ import _socket
 import os
 import time
 
-from muster_common.health_checks import COMMAND, TCP, Target, shell_for
+from muster_common.health.checks import COMMAND, TCP, Target, shell_for
 
 _MOST_BYTES = 1 << 20  # of a response; the rest is not read
 _SIGKILL, _SIGPIPE = 9, 13

@@ -9,9 +9,9 @@ from collections.abc import Iterator
 from contextlib import suppress
 from posixpath import basename
 
-from muster_common import shell
-from muster_common.health_checks import shell_for, strip_quoted
-from muster_common.shell import Command, Word
+from muster_common.health.checks import shell_for, strip_quoted
+from muster_common.text import shell
+from muster_common.text.shell import Command, Word
 
 _URL = "write a URL such as http://localhost:8080/health"
 _NO_COMMAND = {

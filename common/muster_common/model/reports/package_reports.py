@@ -5,7 +5,7 @@ Each is a `Report` with the first packages' names as `unit`, and their total num
 
 from collections.abc import Iterable, Iterator
 
-from muster_common.model.unit_reports import Report
+from muster_common.model.reports.unit_reports import Report
 
 BROKEN, SECURITY, REBOOT, UNCHECKED = "broken", "security", "reboot", "unchecked"
 _NAMED = 5  # packages in a report

@@ -6,9 +6,9 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from ipaddress import ip_network
 
-from muster_common import postgresql_settings
 from muster_common.aws import s3_locations
 from muster_common.pacemaker.values import is_false, is_true
+from muster_common.postgresql import settings as postgresql_settings
 
 AGENT = "ocf:muster:postgresql"
 DATA_ROOT = "/var/lib/muster-data"

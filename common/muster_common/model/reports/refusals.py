@@ -3,9 +3,9 @@
 from collections.abc import Iterable
 from urllib.parse import parse_qsl, urlencode
 
-from muster_common.messages.data import START_WOULD_FAIL
 from muster_common.messages.message import Message, Problem
-from muster_common.model.unit_reports import Report
+from muster_common.messages.stores.data import START_WOULD_FAIL
+from muster_common.model.reports.unit_reports import Report
 
 
 def encode(users: Iterable[str], problem: Problem) -> Report:

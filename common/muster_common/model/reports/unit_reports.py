@@ -7,7 +7,7 @@ from itertools import islice
 
 from muster_common.messages import units as messages
 from muster_common.messages.message import Message, Problem
-from muster_common.model.kill_causes import Kill
+from muster_common.model.reports.kill_causes import Kill
 
 # The kinds of notices. The detail of the first two is the unit to disable, and that of a timeout
 # is the seconds of the unit and of the operation, as UNIT/OPERATION.

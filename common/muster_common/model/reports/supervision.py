@@ -3,9 +3,9 @@
 from dataclasses import dataclass, field
 from enum import StrEnum
 
-from muster_common.model.address_watch import AddressReport
-from muster_common.model.backup import BackupReport
-from muster_common.model.disks import NodeDisks
+from muster_common.model.reports.address_watch import AddressReport
+from muster_common.model.reports.backup import BackupReport
+from muster_common.model.reports.disks import NodeDisks
 
 REPORT_FILE = "/run/muster-supervisor/report.json"
 # Its modification time is the monotonic time up to which muster-watch's view is known to be

@@ -1,0 +1,1 @@
+"""Health checks of services: their syntax, their mistakes, and one run."""

@@ -1,0 +1,1 @@
+"""Messages about AWS, fencing and the loss of a host or zone."""

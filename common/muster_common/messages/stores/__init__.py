@@ -1,0 +1,1 @@
+"""Messages about disks, databases and backups."""

@@ -1,0 +1,1 @@
+"""What the supervisors, the agents and the monitor report about a node."""

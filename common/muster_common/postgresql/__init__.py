@@ -1,0 +1,1 @@
+"""What the spec and the PostgreSQL agent share."""
