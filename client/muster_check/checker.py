@@ -24,9 +24,9 @@ from muster_common.text import saved_text
 from muster_spec import host_loss, workloads
 from muster_spec.plan.validate import validate
 from muster_spec.spec import agent_sets, loader, service_mistakes
-from muster_spec.spec.addresses import AddressKind
 from muster_spec.spec.findings import Finding, Inspection
 from muster_spec.spec.schema import Spec, Tags
+from muster_spec.spec.sections.addresses import AddressKind
 from muster_spec.tables import efs
 from muster_spec.tables.checks import at
 from muster_spec.tables.facts import Facts

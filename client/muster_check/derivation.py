@@ -19,10 +19,10 @@ from muster_common.messages.check import SERVING_LOCAL_DATA
 from muster_common.postgresql import options as postgresql_options
 from muster_spec import ports, storage
 from muster_spec.spec import loader
-from muster_spec.spec.addresses import BALANCER, DNS, AddressKind
 from muster_spec.spec.loader import Settings
 from muster_spec.spec.schema import SecretSource, Spec
-from muster_spec.spec.shared_disks import SharedDisk
+from muster_spec.spec.sections.addresses import BALANCER, DNS, AddressKind
+from muster_spec.spec.sections.shared_disks import SharedDisk
 from muster_spec.spec.spelling import Respelling
 
 Json = dict[str, Any]

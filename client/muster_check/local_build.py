@@ -23,9 +23,9 @@ from muster_helper.system.node import Host
 from muster_helper.system.pcs_runner import PcsRunner
 from muster_spec.plan import build
 from muster_spec.plan.validate import validate
-from muster_spec.spec.addresses import AddressAgent
 from muster_spec.spec.agent_sets import FENCE_AGENT
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.addresses import AddressAgent
 from muster_spec.tables.addresses import balancers
 from muster_spec.tables.data import stores
 from muster_spec.tables.facts import Facts, Metadata

@@ -10,9 +10,9 @@ from muster_common.aws.s3_locations import Location
 from muster_common.postgresql import options as postgresql_options
 from muster_spec.cib.pcs import scalar
 from muster_spec.spec import database_options
-from muster_spec.spec.addresses import ALLOCATE, AddressAgent, AddressKind
-from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import DiscoverySource, SecretSource, Spec
+from muster_spec.spec.sections.addresses import ALLOCATE, AddressAgent, AddressKind
+from muster_spec.spec.sections.resources import Resource
 from muster_spec.tables.fencing.fence_agents import EC2_AGENTS
 
 PLACEHOLDERS = Scope("REGION", "ACCOUNT", "NAME")

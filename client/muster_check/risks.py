@@ -8,9 +8,9 @@ from muster_common.messages.cloud.auto_scaling import SPEC_NOT_ENABLED
 from muster_common.messages.message import Problem, Problems
 from muster_common.messages.services import HEALTH_UNCHECKED
 from muster_common.pacemaker.values import is_false
-from muster_spec.spec.cluster_tables import Corosync
-from muster_spec.spec.fencing import Proof
 from muster_spec.spec.schema import SecretSource, Spec
+from muster_spec.spec.sections.cluster_tables import Corosync
+from muster_spec.spec.sections.fencing import Proof
 from muster_spec.tables.checks import at
 from muster_spec.tables.fencing.fence_agents import short_limits
 from muster_spec.tables.resources import services

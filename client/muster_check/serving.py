@@ -9,9 +9,9 @@ from muster_common.messages.message import Problem, Problems
 from muster_common.messages.stores.storage import ROOT_OF_NEW_STORE
 from muster_common.postgresql import options as postgresql_options
 from muster_spec import known_services, storage, workloads
-from muster_spec.spec.constraints import Order
-from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.constraints import Order
+from muster_spec.spec.sections.resources import Resource
 from muster_spec.tables import resource_ids
 from muster_spec.tables.constraints.layout import Layout, attractions
 

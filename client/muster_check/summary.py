@@ -5,8 +5,8 @@ from dataclasses import dataclass
 
 from muster_common.postgresql import options as postgresql_options
 from muster_spec.spec import service_mistakes
-from muster_spec.spec.addresses import ALLOCATE, Address, AddressKind
 from muster_spec.spec.schema import DiscoverySource, Spec
+from muster_spec.spec.sections.addresses import ALLOCATE, Address, AddressKind
 
 
 @dataclass(frozen=True)

@@ -9,8 +9,8 @@ from pathlib import PurePosixPath
 from muster_common.messages.message import Problem, Problems
 from muster_common.messages.stores import storage as messages
 from muster_spec import storage
-from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.resources import Resource
 from muster_spec.spec.stores import software_of
 from muster_spec.tables import efs
 from muster_spec.tables.checks import at

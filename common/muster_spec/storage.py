@@ -11,9 +11,9 @@ from muster_common.messages.check import SERVING_LOCAL_DATA
 from muster_common.messages.message import Problem, Problems
 from muster_common.messages.stores import storage as messages
 from muster_common.nvme import LINK_PREFIX
-from muster_spec.spec.constraints import Location
-from muster_spec.spec.resources import Resource, is_unit
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.constraints import Location
+from muster_spec.spec.sections.resources import Resource, is_unit
 from muster_spec.spec.stores import holds_data, usual_directories
 from muster_spec.tables.checks import at
 from muster_spec.tables.constraints import relations

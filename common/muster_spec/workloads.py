@@ -15,9 +15,9 @@ from muster_common.messages.message import Problem, Problems
 from muster_common.messages.stores import postgresql as of_postgresql
 from muster_common.pacemaker.values import is_true
 from muster_common.postgresql import options as postgresql_options
-from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.values import Scalar
+from muster_spec.spec.sections.resources import Resource
+from muster_spec.spec.sections.values import Scalar
 
 SAP_TOKEN_MS = 30_000
 _CENTRAL_INSTANCE = re.compile(r"\w{3}_(?P<name>(?P<kind>A?SCS|ERS)(?P<number>\d\d))_.+")

@@ -15,9 +15,9 @@ from muster_common.pacemaker.values import is_false
 from muster_common.postgresql import options as postgresql_options
 from muster_spec import storage
 from muster_spec.protocol.members import DeviceVote
-from muster_spec.spec.addresses import AddressKind
-from muster_spec.spec.constraints import Location
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.addresses import AddressKind
+from muster_spec.spec.sections.constraints import Location
 from muster_spec.tables import resource_ids
 from muster_spec.tables.fencing import commits
 from muster_spec.tables.fencing.fence_agents import EC2_AGENTS

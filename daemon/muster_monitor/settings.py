@@ -90,8 +90,8 @@ def _load(user_data: Path, spec_file: Path, inherited: Path) -> Settings | None:
     """Return the settings, None if the spec is invalid: musterd reports why."""
     from muster_common.errors import NoClusterError, SettingsError
     from muster_spec.spec import loader
-    from muster_spec.spec.alerts import Recipient
     from muster_spec.spec.schema import Tags
+    from muster_spec.spec.sections.alerts import Recipient
 
     # The size only has to pass validation, also with a short list of static peers.
     for tags in (Tags(size=2), Tags(_UNNAMED, 2)):

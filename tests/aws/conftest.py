@@ -22,9 +22,9 @@ from muster_common.aws.volume_changes import VolumeChange
 from muster_common.errors import CloudError
 from muster_common.model.balancer import Target
 from muster_helper.system import ec2_instance
-from muster_spec.spec.addresses import DnsName
 from muster_spec.spec.schema import Secret, SecretSource
-from muster_spec.spec.shared_disks import NewVolume
+from muster_spec.spec.sections.addresses import DnsName
+from muster_spec.spec.sections.shared_disks import NewVolume
 from musterd.adapters.aws.auto_scaling import AutoScaling
 from musterd.adapters.aws.ec2 import Ec2
 from musterd.adapters.aws.ec2_provisioning import Ec2Provision

@@ -9,9 +9,9 @@ from muster.cli import main as cli
 from muster_pages import spec_schema
 from muster_spec.protocol.members import Member
 from muster_spec.spec import schema
-from muster_spec.spec.fencing import Fencing
 from muster_spec.spec.loader import DEFAULT_SIZE, load
 from muster_spec.spec.schema import Tags
+from muster_spec.spec.sections.fencing import Fencing
 from muster_spec.tables.fencing import stonith
 
 DOCUMENTS = Path(__file__).parents[2] / "docs"

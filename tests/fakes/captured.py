@@ -39,7 +39,7 @@ from muster_common.model.steps import Verb
 from muster_helper.cluster import pcs_tokens
 from muster_spec.protocol import helper_protocol as wire
 from muster_spec.spec.schema import CLUSTER_NAME, INSTANCE_ID
-from muster_spec.spec.values import HOST_NAME
+from muster_spec.spec.sections.values import HOST_NAME
 
 KNOWN = (*MEMBERS, NEWCOMER, OF_ANOTHER_CLUSTER)
 

@@ -16,11 +16,11 @@ from muster_spec.cib import pcs
 from muster_spec.plan import build, diff, read
 from muster_spec.protocol.members import Member
 from muster_spec.spec.agent_sets import DISTRIBUTION
-from muster_spec.spec.cluster_tables import QuorumDevice
 from muster_spec.spec.digest import differing
 from muster_spec.spec.loader import Settings, load
 from muster_spec.spec.schema import Tags
-from muster_spec.spec.values import Options
+from muster_spec.spec.sections.cluster_tables import QuorumDevice
+from muster_spec.spec.sections.values import Options
 from muster_spec.tables import corosync, quorum
 from muster_spec.tables.facts import Facts
 

@@ -6,7 +6,7 @@ from muster_common.errors import CloudError, CloudErrorKind
 from muster_common.messages.message import Problem
 from muster_common.model.api_path import ApiPath
 from muster_common.model.cloud import Attributes, GroupRule, Inherited, Instance, InstanceType
-from muster_spec.spec.shared_disks import NewVolume
+from muster_spec.spec.sections.shared_disks import NewVolume
 from musterd.interfaces.ports import SMALLEST
 
 

@@ -11,8 +11,8 @@ from muster_common.messages.cluster.aws_changes import ADDRESS_CANNOT_MOVE, DISK
 from muster_common.messages.cluster.running import FENCING_RIGHT_LOST
 from muster_common.messages.message import Problem
 from muster_sim.members import whole
-from muster_spec.spec.addresses import DnsName
-from muster_spec.spec.shared_disks import NewVolume, SharedDisk
+from muster_spec.spec.sections.addresses import DnsName
+from muster_spec.spec.sections.shared_disks import NewVolume, SharedDisk
 
 DUE, CLEARED = 120.0, 45.0
 

@@ -12,7 +12,7 @@ from muster_common.messages.phases import MEMBER_STOPPED
 from muster_common.model.cloud import InstanceState
 from muster_sim.stage import Simulate
 from muster_sim.world import BOOT, LAUNCHES, SimRegion
-from muster_spec.spec.fencing import Fencing, Proof
+from muster_spec.spec.sections.fencing import Fencing, Proof
 
 LONG = 600.0  # virtual seconds
 REAL = Fencing(prove=Proof.REAL)

@@ -17,7 +17,7 @@ from muster_sim.kills import CONDUCTOR, FOLLOWER, Cell, Executioner, uuid_of
 from muster_sim.stage import play
 from muster_sim.watchers import Watch
 from muster_sim.world import SimRegion
-from muster_spec.spec.fencing import Fencing, Proof
+from muster_spec.spec.sections.fencing import Fencing, Proof
 
 SIZE = 3
 PATIENCE = 300.0  # virtual seconds until all must be formed

@@ -11,7 +11,7 @@ from muster_common.model.cloud import InstanceState
 from muster_sim.members import whole
 from muster_sim.stage import Simulate
 from muster_sim.world import SimNode, SimRegion
-from muster_spec.spec.fencing import Fencing, Proof
+from muster_spec.spec.sections.fencing import Fencing, Proof
 
 LONG = 600.0  # virtual seconds
 SOON = 90.0

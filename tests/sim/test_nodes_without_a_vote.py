@@ -7,7 +7,7 @@ from muster_common.model.steps import Verb
 from muster_sim.kills import CONDUCTOR, Cell, Executioner
 from muster_sim.stage import Simulate
 from muster_sim.world import SimRegion
-from muster_spec.spec.cluster_tables import Remote
+from muster_spec.spec.sections.cluster_tables import Remote
 from muster_spec.tables.remote import LARGEST
 
 MEMBERS, REMOTES = 3, 3

@@ -16,9 +16,9 @@ from muster_common.messages.tables.shared_disks import (
 from muster_common.model.cloud import Volume
 from muster_sim.stage import Simulate
 from muster_sim.world import SimNode, SimRegion
-from muster_spec.spec.addresses import ALLOCATE, Address, DnsName
-from muster_spec.spec.fencing import Fencing, Proof
-from muster_spec.spec.shared_disks import NewVolume, SharedDisk
+from muster_spec.spec.sections.addresses import ALLOCATE, Address, DnsName
+from muster_spec.spec.sections.fencing import Fencing, Proof
+from muster_spec.spec.sections.shared_disks import NewVolume, SharedDisk
 
 LONG = 300.0  # virtual seconds
 FLOATING = "10.0.0.100"

@@ -16,7 +16,7 @@ from iam_contract import faults, listed, unscoped
 from muster.cli import checking
 from muster_check import checker, policy, statements
 from muster_spec import ports, workloads
-from muster_spec.spec.addresses import AddressKind
+from muster_spec.spec.sections.addresses import AddressKind
 from opentofu import MODULE, PLACEHOLDER_TABLE, Tofu
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(1500)]

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from itertools import groupby
 
 from muster_common.model.config_diff import Part, Place, Values
-from muster_spec.spec.values import PATTERN, Scalar
+from muster_spec.spec.sections.values import PATTERN, Scalar
 
 _INTERVAL = re.compile(r"(\d+)\s*(ms|msec|s|sec|m|min|h|hr)?")
 _MILLISECONDS = {"ms": 1, "msec": 1, "m": 60_000, "min": 60_000, "h": 3_600_000, "hr": 3_600_000}

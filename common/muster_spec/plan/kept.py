@@ -9,7 +9,7 @@ from muster_common.health.checks import SERVICE_AGENT
 from muster_common.model.config_diff import Owner, Part, Place
 from muster_common.text.durations import milliseconds
 from muster_spec.cib.operations import options_of
-from muster_spec.spec.resources import is_unit
+from muster_spec.spec.sections.resources import is_unit
 from muster_spec.tables.addresses.base import GUARD, UNGUARDED_OPERATIONS, address_owners
 from muster_spec.tables.fencing.devices import devices
 from muster_spec.tables.resource_ids import START_BAN

@@ -18,7 +18,7 @@ from muster_common.messages.message import Problem
 from muster_spec.protocol.members import Member
 from muster_spec.spec.agent_sets import MUSTER
 from muster_spec.spec.schema import CLUSTER_NAME, INSTANCE_ID, AgentSet, Tags
-from muster_spec.spec.values import HOST_NAME, STRICT
+from muster_spec.spec.sections.values import HOST_NAME, STRICT
 
 LINE_LIMIT = 65_536  # bytes of a request
 # Bytes of a response line. A comparison needs about 400 for each value that differs.

@@ -13,12 +13,12 @@ from dataclasses import replace
 from xml.etree.ElementTree import Element
 
 from muster_common.pacemaker.cib_reader import stored_mark
-from muster_spec.spec.addresses import Address, AddressAgent
 from muster_spec.spec.digest import beyond_defaults
-from muster_spec.spec.fencing import Fencing
-from muster_spec.spec.resources import is_unit
 from muster_spec.spec.schema import DiscoverySource, SecretSource, Spec
-from muster_spec.spec.values import PATTERN
+from muster_spec.spec.sections.addresses import Address, AddressAgent
+from muster_spec.spec.sections.fencing import Fencing
+from muster_spec.spec.sections.resources import is_unit
+from muster_spec.spec.sections.values import PATTERN
 
 DISTRIBUTION, NATIVE_UNITS, MUSTER = 1, 2, 6
 KEY = "cluster.edition"  # in the spec, and among the keys by which nodes compare specs

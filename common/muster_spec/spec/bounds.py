@@ -9,8 +9,8 @@ from typing import Annotated, TypeVar
 from pydantic import Field
 
 from muster_spec.spec.schema import INSTANCE_ID
-from muster_spec.spec.shared_disks import VOLUME_ID
-from muster_spec.spec.values import HOST_NAME
+from muster_spec.spec.sections.shared_disks import VOLUME_ID
+from muster_spec.spec.sections.values import HOST_NAME
 
 SENTENCE = 4000  # characters
 MANY = 1000  # entries of a list

@@ -11,7 +11,7 @@ from itertools import pairwise, product
 
 from muster_common.messages.message import Problem
 from muster_common.messages.tables.constraints import CONSTRAINTS_APART, CONSTRAINTS_IN_CIRCLE
-from muster_spec.spec.constraints import Colocation, Constraint, Order, ResourceSet
+from muster_spec.spec.sections.constraints import Colocation, Constraint, Order, ResourceSet
 
 _INFINITY = 1_000_000  # Pacemaker's own
 _BEGINS = frozenset({"start", "promote"})

@@ -6,8 +6,8 @@ from typing import Any
 
 from muster_common.postgresql import settings as postgresql_settings
 from muster_common.postgresql.options import AGENT, NO_SECRET
-from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.resources import Resource
 
 _OFF = frozenset({"false", "no", "none", "off"})
 

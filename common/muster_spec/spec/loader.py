@@ -33,11 +33,11 @@ from muster_common.messages.values import (
 from muster_common.text import saved_text, toml_text
 from muster_spec.shapes import adapter
 from muster_spec.spec import agent_sets, database_options, mistakes, option_values, service_mistakes
-from muster_spec.spec.addresses import ALLOCATE, Address
 from muster_spec.spec.digest import beyond_defaults
 from muster_spec.spec.inherited import FILE_NAME, Inherited
 from muster_spec.spec.mistakes import Sources
 from muster_spec.spec.schema import DiscoverySource, SecretSource, Spec, Tags
+from muster_spec.spec.sections.addresses import ALLOCATE, Address
 from muster_spec.spec.spelling import Respelling
 from muster_spec.spec.tags import table_of
 

@@ -16,9 +16,9 @@ from muster_common.messages import spec as messages
 from muster_common.messages.message import Problem
 from muster_common.text import saved_text
 from muster_common.text.toml_text import folded
-from muster_spec.spec.addresses import KINDS
+from muster_spec.spec.sections.addresses import KINDS
+from muster_spec.spec.sections.values import MEANT
 from muster_spec.spec.spelling import Path, known_keys
-from muster_spec.spec.values import MEANT
 
 Sources = Sequence[tuple[str, Mapping[str, Any]]]
 """The name and tables of each source; later ones take precedence."""

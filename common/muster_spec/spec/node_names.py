@@ -6,9 +6,9 @@ from typing import Protocol
 
 from muster_common.messages.message import Problems
 from muster_common.messages.values import NODE_NAME_UNKNOWN
-from muster_spec.spec.constraints import Location
-from muster_spec.spec.nodes import is_host_name, names_a_host
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.constraints import Location
+from muster_spec.spec.sections.nodes import is_host_name, names_a_host
 
 
 class Node(Protocol):

@@ -17,10 +17,10 @@ from muster_common.messages.message import Problem, Problems
 from muster_common.text import durations, saved_text
 from muster_common.text.toml_text import folded
 from muster_spec.spec import rule_values, vocabulary
-from muster_spec.spec.constraints import Location
-from muster_spec.spec.resources import Bundle, Group, Resource
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.values import Options, Scalar
+from muster_spec.spec.sections.constraints import Location
+from muster_spec.spec.sections.resources import Bundle, Group, Resource
+from muster_spec.spec.sections.values import Options, Scalar
 from muster_spec.spec.vocabulary import CLONE, FENCING, META, OPERATION, PROPERTY, Vocabulary
 
 _Entry = TypeVar("_Entry")

@@ -12,22 +12,22 @@ from typing import Annotated, ClassVar
 
 from pydantic import ConfigDict, Field
 
-from muster_spec.spec.acls import AclRole, AclUser
-from muster_spec.spec.addresses import (
+from muster_spec.spec.sections.acls import AclRole, AclUser
+from muster_spec.spec.sections.addresses import (
     EitherAddress,
     HasAddresses,
 )
-from muster_spec.spec.alerts import Alert
-from muster_spec.spec.auto_scaling import AutoScaling
-from muster_spec.spec.backup import Backup
-from muster_spec.spec.cluster_tables import Corosync, Founding, Quorum, Remote
-from muster_spec.spec.constraints import Constraint
-from muster_spec.spec.efs import Efs, FileSystemId
-from muster_spec.spec.fencing import Fencing, StonithDevice
-from muster_spec.spec.nodes import NodeSettings
-from muster_spec.spec.resources import Bundle, DefaultsSet, Group, Resource, Tag
-from muster_spec.spec.shared_disks import SharedDisk
-from muster_spec.spec.values import HOST_NAME, STRICT, Options, text
+from muster_spec.spec.sections.alerts import Alert
+from muster_spec.spec.sections.auto_scaling import AutoScaling
+from muster_spec.spec.sections.backup import Backup
+from muster_spec.spec.sections.cluster_tables import Corosync, Founding, Quorum, Remote
+from muster_spec.spec.sections.constraints import Constraint
+from muster_spec.spec.sections.efs import Efs, FileSystemId
+from muster_spec.spec.sections.fencing import Fencing, StonithDevice
+from muster_spec.spec.sections.nodes import NodeSettings
+from muster_spec.spec.sections.resources import Bundle, DefaultsSet, Group, Resource, Tag
+from muster_spec.spec.sections.shared_disks import SharedDisk
+from muster_spec.spec.sections.values import HOST_NAME, STRICT, Options, text
 
 # No leading dash: the name is an argument of pcs, and must never read as an option.
 CLUSTER_NAME = r"^[A-Za-z0-9_][A-Za-z0-9_-]{0,31}$"

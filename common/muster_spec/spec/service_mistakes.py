@@ -13,8 +13,8 @@ from muster_common.health import commands as health_commands
 from muster_common.health.checks import COMMAND, Target
 from muster_common.messages import services as messages
 from muster_common.messages.message import Problem
-from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.resources import Resource
 
 # Up to these sizes, commands stay within their timeouts and messages within their size limits.
 MOST_RESOURCES, MOST_CONSTRAINTS = 500, 1000

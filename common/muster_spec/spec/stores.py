@@ -3,7 +3,7 @@
 import re
 from pathlib import PurePosixPath
 
-from muster_spec.spec.resources import Resource
+from muster_spec.spec.sections.resources import Resource
 
 # A unit or an agent -> the directories in which the packages of Debian and RHEL keep its data.
 _STORES = {

@@ -11,8 +11,8 @@ from dataclasses import dataclass
 from muster_common.pacemaker.values import parse_boolean
 from muster_common.text import durations
 from muster_common.text.toml_text import folded
+from muster_spec.spec.sections.values import CIB_ID, Scalar
 from muster_spec.spec.spelling import SYNONYMS
-from muster_spec.spec.values import CIB_ID, Scalar
 
 
 @dataclass(frozen=True)

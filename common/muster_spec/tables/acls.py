@@ -10,8 +10,8 @@ from muster_common.messages.tables import acls as messages
 from muster_common.messages.tables.common import CIB_REFERENCE_UNKNOWN
 from muster_common.model.config_diff import PcsCommand, Stage
 from muster_spec.cib.tracked import Fragment, Read, Reading, nonempty
-from muster_spec.spec.acls import AclPermission, AclRole, AclUser
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.acls import AclPermission, AclRole, AclUser
 from muster_spec.tables import resource_ids
 from muster_spec.tables.checks import at, ids_of, validate_each
 from muster_spec.tables.facts import Facts

@@ -10,9 +10,9 @@ from muster_common.messages.tables.alerts import ALERT_RECIPIENT_INVALID, ALERT_
 from muster_common.model.config_diff import PcsCommand
 from muster_spec.cib.pcs import pairs
 from muster_spec.cib.tracked import Fragment, Read, Reading, read_pairs
-from muster_spec.spec.alerts import Alert, Recipient
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.values import Scalar
+from muster_spec.spec.sections.alerts import Alert, Recipient
+from muster_spec.spec.sections.values import Scalar
 from muster_spec.tables.checks import at, ids_of, validate_each, validate_options
 from muster_spec.tables.facts import Facts
 from muster_spec.tables.live import Source

@@ -19,9 +19,9 @@ from muster_common.redaction import is_secret
 from muster_spec.cib import resources
 from muster_spec.cib.pcs import pairs, scalar
 from muster_spec.cib.tracked import Fragment, Read, Reading, read_attribute, read_pairs
-from muster_spec.spec.resources import Bundle
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.values import Options
+from muster_spec.spec.sections.resources import Bundle
+from muster_spec.spec.sections.values import Options
 from muster_spec.tables.checks import at, ids_of, validate_each, validate_options
 from muster_spec.tables.facts import Facts
 from muster_spec.tables.live import Source

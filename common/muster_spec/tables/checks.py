@@ -9,7 +9,7 @@ from muster_common.messages.message import Problem
 from muster_common.messages.tables import common as messages
 from muster_common.redaction import is_secret, redact
 from muster_spec.cib.pcs import scalar
-from muster_spec.spec.values import Scalar
+from muster_spec.spec.sections.values import Scalar
 
 _Entry = TypeVar("_Entry")
 

@@ -23,7 +23,7 @@ from muster_common.model.config_diff import Owner, Part, PcsCommand, Place, Stag
 from muster_spec.cib.pcs import START_ALL, STOP_ALL, assignments, by_part, pairs, scalar
 from muster_spec.cib.tracked import Fragment, nonempty
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.values import Options
+from muster_spec.spec.sections.values import Options
 from muster_spec.tables import corosync_defaults
 from muster_spec.tables.checks import at
 from muster_spec.tables.facts import Facts

@@ -4,7 +4,7 @@ import re
 from xml.etree.ElementTree import Element
 
 from muster_spec.cib.tracked import Read, Reading, read_attribute
-from muster_spec.spec.values import Options
+from muster_spec.spec.sections.values import Options
 from muster_spec.tables.live import Source
 
 _LOGGING = {"to_logfile": "yes", "to_syslog": "yes", "timestamp": "on"}

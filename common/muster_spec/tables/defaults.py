@@ -15,8 +15,8 @@ from muster_spec.cib.pcs import assignments
 from muster_spec.cib.states import STATES
 from muster_spec.cib.tracked import Fragment, read_pairs
 from muster_spec.spec import agent_sets
-from muster_spec.spec.fencing import FALLBACK_KEY
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.fencing import FALLBACK_KEY
 from muster_spec.tables.checks import at, validate_options
 from muster_spec.tables.facts import Facts
 from muster_spec.tables.fencing import stonith

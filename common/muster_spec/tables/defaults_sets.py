@@ -12,8 +12,8 @@ from muster_common.pacemaker.cib_reader import DEFAULT, DEFAULTS, OPERATION_DEFA
 from muster_spec.cib.pcs import pairs
 from muster_spec.cib.rules import rule_text, rule_words
 from muster_spec.cib.tracked import Fragment, Read, Reading, refused
-from muster_spec.spec.resources import DefaultsSet
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.resources import DefaultsSet
 from muster_spec.tables.checks import at, ids_of, validate_each, validate_options
 from muster_spec.tables.facts import Facts
 from muster_spec.tables.live import Source

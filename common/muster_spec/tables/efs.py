@@ -7,12 +7,12 @@ from pathlib import PurePosixPath
 
 from muster_common.messages.message import Problem, Problems
 from muster_common.messages.tables import efs as messages
-from muster_spec.spec.efs import Efs
-from muster_spec.spec.fencing import Proof
-from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.efs import Efs
+from muster_spec.spec.sections.fencing import Proof
+from muster_spec.spec.sections.resources import Resource
+from muster_spec.spec.sections.values import Options
 from muster_spec.spec.stores import usual_directories
-from muster_spec.spec.values import Options
 from muster_spec.tables.checks import at
 from muster_spec.tables.facts import Facts
 from muster_spec.tables.table import Table

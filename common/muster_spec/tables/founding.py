@@ -5,8 +5,8 @@ from collections.abc import Iterator
 from muster_common.messages.message import Problem
 from muster_common.messages.tables.founding import PROOF_IN_MAINTENANCE
 from muster_common.model.config_diff import Owner, PcsCommand, Scope
-from muster_spec.spec.fencing import Proof
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.fencing import Proof
 from muster_spec.tables.checks import at
 from muster_spec.tables.facts import Facts
 from muster_spec.tables.table import Table

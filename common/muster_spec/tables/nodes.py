@@ -13,9 +13,9 @@ from muster_common.pacemaker import cib_reader
 from muster_common.redaction import is_secret
 from muster_spec.cib.pcs import assignments, by_part, scalar
 from muster_spec.cib.tracked import Fragment, Read, Reading, read_pairs
-from muster_spec.spec.nodes import NodeSettings
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.values import Scalar
+from muster_spec.spec.sections.nodes import NodeSettings
+from muster_spec.spec.sections.values import Scalar
 from muster_spec.tables.checks import at, validate_each, validate_options
 from muster_spec.tables.facts import Facts
 from muster_spec.tables.live import Source

@@ -20,9 +20,9 @@ from muster_common.redaction import is_secret
 from muster_spec.cib.pcs import assignments, pattern_of, scalar
 from muster_spec.cib.states import STATES
 from muster_spec.cib.tracked import Fragment, read_pairs
-from muster_spec.spec.constraints import Location
 from muster_spec.spec.property_names import FORMER_NAMES, NEW_NAMES, former_name, former_value
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.constraints import Location
 from muster_spec.tables import resource_ids
 from muster_spec.tables.checks import at
 from muster_spec.tables.facts import Facts

@@ -14,7 +14,7 @@ from muster_common.messages.tables import quorum as messages
 from muster_common.model.config_diff import Owner, Part, PcsCommand, Place, Scope, Values
 from muster_spec.cib.tracked import Fragment, Read, Reading, read_attribute
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.values import Options
+from muster_spec.spec.sections.values import Options
 from muster_spec.tables.checks import at
 from muster_spec.tables.facts import Facts
 from muster_spec.tables.fencing import stonith

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from muster_common.messages.message import Problem
 from muster_common.messages.tables import remote as messages
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.values import CIB_ID
+from muster_spec.spec.sections.values import CIB_ID
 from muster_spec.tables.checks import at
 from muster_spec.tables.facts import Facts
 from muster_spec.tables.fencing.fence_agents import OWN_AGENT, stops_instances

@@ -3,9 +3,15 @@
 from collections.abc import Iterator
 
 from muster_spec.cib.pcs import scalar
-from muster_spec.spec.addresses import AddressAgent, AddressKind, AnyAddress, Balancer, DnsName
-from muster_spec.spec.resources import Group, Resource
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.addresses import (
+    AddressAgent,
+    AddressKind,
+    AnyAddress,
+    Balancer,
+    DnsName,
+)
+from muster_spec.spec.sections.resources import Group, Resource
 from muster_spec.tables.data import stores
 
 START_BAN = "-start-failed"  # id suffix of the constraints from `start_bans`

@@ -14,10 +14,10 @@ from muster_common.messages.tables import shared_disks as messages
 from muster_common.model.cloud import Instance, InstanceType, Volume
 from muster_spec.cib.pcs import scalar
 from muster_spec.cib.tracked import Fragment, Read
-from muster_spec.spec.fencing import Proof
-from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.shared_disks import SharedDisk
+from muster_spec.spec.sections.fencing import Proof
+from muster_spec.spec.sections.resources import Resource
+from muster_spec.spec.sections.shared_disks import SharedDisk
 from muster_spec.tables import resource_ids
 from muster_spec.tables.checks import at, validate_each
 from muster_spec.tables.constraints import relations

@@ -16,7 +16,7 @@ from muster_helper.cluster.stonith_device import map_faults
 from muster_helper.membership.join_token import offered
 from muster_helper.system.node import Host
 from muster_spec.protocol.helper_protocol import Done, StartParams, members_of
-from muster_spec.spec.resources import is_unit
+from muster_spec.spec.sections.resources import is_unit
 
 _TIMEOUT = 120.0  # seconds; corosync's own start timeout is 90, both typically take 2
 _STOP_SERVICE = 60.0  # seconds; the next attempt waits again

@@ -15,7 +15,7 @@ from muster_common.messages.message import Problem
 from muster_common.pacemaker import live
 from muster_helper.cluster import agent_metadata
 from muster_helper.system.node import Host
-from muster_spec.spec.resources import Resource
+from muster_spec.spec.sections.resources import Resource
 
 _ASK = 15.0  # seconds; Pacemaker's library lists a directory
 

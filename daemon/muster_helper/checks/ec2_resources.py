@@ -18,8 +18,8 @@ from muster_common.records import volume_switches
 from muster_helper.checks.guards import refuse
 from muster_helper.system.ec2_instance import Owned
 from muster_helper.system.node import Host
-from muster_spec.spec.addresses import ALLOCATE, Address
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.addresses import ALLOCATE, Address
 from muster_spec.tables import shared_disks
 from muster_spec.tables.addresses import floating_ip_checks
 from muster_spec.tables.facts import Facts

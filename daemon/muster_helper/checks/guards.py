@@ -31,8 +31,8 @@ from muster_helper.checks.snapshot import Snapshot
 from muster_helper.system.node import Host
 from muster_spec.protocol.helper_protocol import Identity, WireMember
 from muster_spec.protocol.node_facts import CorosyncConfig
-from muster_spec.spec.nodes import may_join_as
 from muster_spec.spec.schema import Spec, Tags
+from muster_spec.spec.sections.nodes import may_join_as
 
 
 def refuse(problem: Problem) -> NoReturn:

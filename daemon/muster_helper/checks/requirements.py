@@ -16,8 +16,8 @@ from muster_helper.checks import agents, data
 from muster_helper.checks.packages import Package, installing, is_debian, red_hat_on_arm
 from muster_helper.cluster import agent_metadata
 from muster_helper.system.node import Host
-from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.resources import Resource
 from muster_spec.tables import efs, shared_disks
 from muster_spec.tables.addresses import base
 from muster_spec.tables.data import stores

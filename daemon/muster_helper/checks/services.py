@@ -12,8 +12,8 @@ from muster_common.pacemaker import cib_reader
 from muster_helper.checks import agents
 from muster_helper.system.node import Host
 from muster_spec.spec import service_mistakes
-from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.resources import Resource
 from muster_spec.tables.resources.services import CHECK_SUFFIX, is_wrapped
 
 _PARSE = 10.0  # seconds

@@ -13,8 +13,8 @@ from muster_common.messages.message import Problem, Problems
 from muster_helper.checks import drbd_conf
 from muster_helper.system.node import Host
 from muster_spec import workloads
-from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.resources import Resource
 from muster_spec.workloads import Configuration
 
 _DRBD_PORT = 7788

@@ -17,9 +17,9 @@ from muster_common.redaction import redact_value
 from muster_spec.cib.resources import agent_of
 from muster_spec.cib.states import STATES
 from muster_spec.spec import agent_sets
-from muster_spec.spec.addresses import Address, AddressAgent
-from muster_spec.spec.resources import is_unit
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.addresses import Address, AddressAgent
+from muster_spec.spec.sections.resources import is_unit
 from muster_spec.tables import resource_ids
 from muster_spec.tables.addresses import base
 from muster_spec.tables.fencing.fence_agents import EC2_AGENTS

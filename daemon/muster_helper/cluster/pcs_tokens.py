@@ -21,7 +21,7 @@ from muster_common.messages.cluster.running import COMMAND_FAILED
 from muster_helper.system.node import Host
 from muster_spec.protocol.helper_protocol import WireMember
 from muster_spec.protocol.members import Member
-from muster_spec.spec.cluster_tables import QuorumDevice
+from muster_spec.spec.sections.cluster_tables import QuorumDevice
 
 _PCSD_PORT = 2224
 _TIMEOUT = 60.0  # seconds; typically 1: pcs starts a Ruby helper for `host auth`

@@ -15,8 +15,8 @@ from muster_helper.checks.snapshot import Snapshot
 from muster_helper.maintenance import export_cluster
 from muster_helper.system.node import Host
 from muster_spec.protocol.members import Member
-from muster_spec.spec.addresses import BALANCER, Balancer
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.addresses import BALANCER, Balancer
 
 _PROBE = 3.0  # seconds
 

@@ -11,7 +11,7 @@ from muster_helper.checks.guards import refuse
 from muster_helper.system.ec2_instance import Owned
 from muster_helper.system.node import Host
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.shared_disks import NewVolume, SharedDisk
+from muster_spec.spec.sections.shared_disks import NewVolume, SharedDisk
 from muster_spec.tables import shared_disks
 from muster_spec.tables.facts import Facts
 

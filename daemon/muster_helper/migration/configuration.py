@@ -20,11 +20,11 @@ from muster_helper.migration import expiry
 from muster_helper.migration.editing import DEFAULTS, Editor, is_duration
 from muster_spec.cib.resources import agent_of
 from muster_spec.spec import agent_sets
-from muster_spec.spec.addresses import AddressAgent
-from muster_spec.spec.constraints import Order
 from muster_spec.spec.property_names import NEW_NAMES
-from muster_spec.spec.resources import is_unit
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.addresses import AddressAgent
+from muster_spec.spec.sections.constraints import Order
+from muster_spec.spec.sections.resources import is_unit
 from muster_spec.tables import resource_ids
 from muster_spec.tables.addresses.base import start_bans
 from muster_spec.tables.constraints.relations import of_addresses

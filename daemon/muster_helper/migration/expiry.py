@@ -10,9 +10,9 @@ from xml.etree.ElementTree import Element
 from muster_common.pacemaker import cib_reader
 from muster_helper.migration.editing import DEFAULTS, Editor, is_duration
 from muster_spec.cib.pcs import interval
-from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.values import Scalar
+from muster_spec.spec.sections.resources import Resource
+from muster_spec.spec.sections.values import Scalar
 
 _NAME = "failure-timeout"
 _LEVEL = 2  # no other had them

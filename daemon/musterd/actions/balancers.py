@@ -11,7 +11,7 @@ from musterd.actions.tools import Tools
 from musterd.events.balancers import BalancerRead
 from musterd.state import balancers, queries, required
 from musterd.state.node_state import BalancerView, NodeState
-from musterd.status import balancers as shown
+from musterd.status.subjects import balancers as shown
 
 # All in seconds.
 READ_DOUBTED = 10.0  # while the balancer differs from the cluster, or was not read

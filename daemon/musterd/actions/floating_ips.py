@@ -9,7 +9,7 @@ from muster_common.errors import PeerError
 from muster_common.messages.cloud.dns_names import RECORD_CREATED
 from muster_common.messages.phases import ELASTIC_IP_FOUND
 from muster_common.model.cloud import NO_TABLE
-from muster_spec.spec.addresses import AddressKind
+from muster_spec.spec.sections.addresses import AddressKind
 from muster_spec.tables.addresses import floating_ip_checks
 from musterd.actions.action_spec import ActionSpec, Progress
 from musterd.actions.observe import greet
@@ -21,7 +21,7 @@ from musterd.events.peers import AddressMissed, AddressReached
 from musterd.lifecycle import next_step, readiness
 from musterd.state import aws_checks, provisioned, queries, required
 from musterd.state.node_state import FloatingIp, NodeState
-from musterd.status.addresses import names
+from musterd.status.subjects.addresses import names
 
 Due = Iterator[tuple[str, float]]
 

@@ -10,8 +10,8 @@ from muster_common.messages.message import Problem, Problems
 from muster_common.messages.phases import ELASTIC_IP_ALLOCATED, VOLUME_ATTACHED
 from muster_common.model.cloud import Instance, Node, Volume
 from muster_spec.protocol.members import Membership
-from muster_spec.spec.addresses import Address
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.addresses import Address
 from muster_spec.tables import shared_disks
 from muster_spec.tables.addresses import floating_ip_checks
 from muster_spec.tables.data import stores

@@ -26,9 +26,9 @@ from muster_common.model.cloud import (
 )
 from muster_spec import host_loss, zone_loss
 from muster_spec.ports import TCP_PORTS
-from muster_spec.spec.addresses import ALLOCATE, AddressKind, Balancer
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.shared_disks import NewVolume
+from muster_spec.spec.sections.addresses import ALLOCATE, AddressKind, Balancer
+from muster_spec.spec.sections.shared_disks import NewVolume
 from muster_spec.tables import efs, shared_disks
 from muster_spec.tables.addresses import floating_ip_checks
 from muster_spec.tables.fencing.fence_agents import stops_instances
@@ -53,7 +53,7 @@ from musterd.state import (
     zone_layout,
 )
 from musterd.state.node_state import NodeState
-from musterd.status import units
+from musterd.status.subjects import units
 
 _LONGEST = 12.0  # timeout in seconds of each part of the checks
 _ASKED = 2.0  # seconds the responder exchanges datagrams; the requester does until the reply

@@ -13,7 +13,7 @@ from muster_common.redaction import logged, redact
 from musterd.actions.action_spec import ActionSpec
 from musterd.interfaces.peer_protocol import Hello
 from musterd.interfaces.ports import Clock
-from musterd.status.timestamps import rfc3339
+from musterd.status.subjects.timestamps import rfc3339
 
 KEPT = 2000  # events; a founding writes a few dozen
 # A member can trigger the other kinds at any rate: a token bucket for each kind, phase and node

@@ -4,7 +4,7 @@ from dataclasses import dataclass, replace
 
 from muster_common.messages.message import Problems
 from muster_common.model.balancer import Target, TargetGroup
-from muster_spec.spec.addresses import Balancer
+from muster_spec.spec.sections.addresses import Balancer
 from musterd.events.event import Event
 from musterd.state.evolve import evolve
 from musterd.state.node_state import NodeState

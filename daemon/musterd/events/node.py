@@ -7,9 +7,9 @@ from muster_common.model.cloud import Node
 from muster_common.model.cluster import Candidates
 from muster_spec.protocol.disk_space import DiskAlarm
 from muster_spec.protocol.node_facts import NodeFacts
-from muster_spec.spec.addresses import Balancer, DnsName
 from muster_spec.spec.loader import Settings
 from muster_spec.spec.schema import Spec, Tags
+from muster_spec.spec.sections.addresses import Balancer, DnsName
 from musterd.events.event import Event
 from musterd.events.work import mended
 from musterd.lifecycle import damaged_files, identity, next_step, readiness

@@ -34,7 +34,7 @@ from muster_spec.spec.bounds import (
     Word,
 )
 from muster_spec.spec.schema import CLUSTER_NAME
-from muster_spec.spec.values import STRICT
+from muster_spec.spec.sections.values import STRICT
 from musterd.election.messages import (
     DECISION_KEY,
     Decided,

@@ -37,10 +37,10 @@ from muster_spec.protocol.helper_protocol import (
 )
 from muster_spec.protocol.members import FoundingDecision, Member
 from muster_spec.protocol.node_facts import NodeFacts
-from muster_spec.spec.addresses import DnsName
 from muster_spec.spec.loader import Settings
 from muster_spec.spec.schema import Spec, Tags
-from muster_spec.spec.shared_disks import NewVolume
+from muster_spec.spec.sections.addresses import DnsName
+from muster_spec.spec.sections.shared_disks import NewVolume
 from musterd.election.messages import Durable, Message
 from musterd.interfaces.peer_protocol import Hello, Probe, Probed
 

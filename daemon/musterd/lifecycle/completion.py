@@ -3,7 +3,7 @@
 from muster_common.messages import phases
 from muster_common.messages.message import Problems
 from muster_common.model.steps import NextStep
-from muster_spec.spec.fencing import Proof
+from muster_spec.spec.sections.fencing import Proof
 from muster_spec.tables import resource_ids
 from muster_spec.tables.constraints import relations
 from musterd.lifecycle import bootstrap, next_step

@@ -15,7 +15,7 @@ from muster_common.messages.phases import (
     METADATA_INCOMPLETE,
 )
 from muster_common.model.cloud import Node
-from muster_spec.spec.nodes import is_host_name, names_a_host
+from muster_spec.spec.sections.nodes import is_host_name, names_a_host
 from musterd.state.evolve import evolve
 from musterd.state.node_state import NodeState
 

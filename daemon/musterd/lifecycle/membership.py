@@ -20,7 +20,7 @@ from muster_common.model.placement import NodeCondition
 from muster_common.model.steps import NextStep, Step, Verb
 from muster_spec.protocol.members import NO_DEVICE, DeviceVote, Member, Membership
 from muster_spec.protocol.node_facts import CorosyncConfig, NodeFacts
-from muster_spec.spec.nodes import may_join_as
+from muster_spec.spec.sections.nodes import may_join_as
 from muster_spec.tables.remote import LARGEST, can_be
 from musterd.lifecycle.bootstrap import own_rest
 

@@ -11,8 +11,8 @@ from muster_common.safety.last_copy import Request
 from muster_spec.protocol.members import Member, Membership
 from muster_spec.spec import agent_sets
 from muster_spec.spec.digest import differing
-from muster_spec.spec.fencing import Proof
 from muster_spec.spec.schema import DiscoverySource, ReplaceMode
+from muster_spec.spec.sections.fencing import Proof
 from muster_spec.tables.addresses import floating_ip_checks
 from muster_spec.tables.remote import members_before
 from musterd.interfaces.peer_protocol import Hello

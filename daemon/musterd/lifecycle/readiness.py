@@ -21,10 +21,10 @@ from muster_common.model.steps import NextStep
 from muster_spec.plan.validate import validate
 from muster_spec.protocol.members import Member
 from muster_spec.spec import agent_sets
-from muster_spec.spec.addresses import ALLOCATE
 from muster_spec.spec.digest import differing
-from muster_spec.spec.nodes import may_join_as
 from muster_spec.spec.schema import DiscoverySource, Spec
+from muster_spec.spec.sections.addresses import ALLOCATE
+from muster_spec.spec.sections.nodes import may_join_as
 from muster_spec.tables.addresses import floating_ip_checks
 from muster_spec.tables.facts import Facts
 from muster_spec.tables.fencing import stonith

@@ -17,7 +17,7 @@ from muster_common.pacemaker.placement import services
 from muster_common.replicas.model import Copy, ReplicaState
 from muster_common.safety import last_copy, pinned
 from muster_spec.protocol.members import Member
-from muster_spec.spec.addresses import AddressKind
+from muster_spec.spec.sections.addresses import AddressKind
 from muster_spec.tables.constraints import relations
 from musterd.lifecycle import bootstrap, membership, scaling_rules
 from musterd.lifecycle.scaling_rules import Decision, ScalingInputs, Subject

@@ -3,8 +3,8 @@
 from muster_common.messages.check import VALIDATION_AWAITED
 from muster_common.messages.message import Problems
 from muster_spec.spec import agent_sets
-from muster_spec.spec.fencing import Fencing
 from muster_spec.spec.loader import Settings
+from muster_spec.spec.sections.fencing import Fencing
 from musterd.state.node_state import NodeState, Validation
 
 # Keys that pcs never sees, or whose values the spec's own rules determine completely.

@@ -6,7 +6,7 @@ from muster_common.messages.cloud import balancers as messages
 from muster_common.messages.message import Problem
 from muster_common.model.balancer import TRAFFIC_PORT, TargetGroup
 from muster_common.model.security_groups import covers
-from muster_spec.spec.addresses import Balancer
+from muster_spec.spec.sections.addresses import Balancer
 from musterd.preflight.observations import Observations
 
 _SLOWEST = 20  # seconds of checks; AWS's defaults take 150

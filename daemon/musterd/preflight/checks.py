@@ -18,8 +18,8 @@ from muster_common.messages.migration import AGENT_RISKS, AGENTS_KEPT, MIGRATION
 from muster_common.messages.tables.addresses import ADDRESS_IN_SEVERAL_SUBNETS, SOURCE_DEST_CHECK_ON
 from muster_spec.protocol.node_facts import CorosyncConfig
 from muster_spec.spec import agent_sets
-from muster_spec.spec.addresses import Address, AddressKind
 from muster_spec.spec.schema import SecretSource, Spec
+from muster_spec.spec.sections.addresses import Address, AddressKind
 from musterd.preflight import (
     backup_checks,
     balancer_checks,

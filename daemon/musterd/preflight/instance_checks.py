@@ -13,9 +13,9 @@ from muster_common.messages.message import Problem, Problems, Severity
 from muster_common.messages.spec import ADDRESSES_TOO_MANY
 from muster_common.model.cloud import Attributes, Instance, InstanceType
 from muster_spec.cib.pcs import scalar
-from muster_spec.spec.addresses import AddressKind
-from muster_spec.spec.fencing import Proof
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.addresses import AddressKind
+from muster_spec.spec.sections.fencing import Proof
 from muster_spec.tables.fencing.fence_agents import OWN_AGENT, SKIP_SHUTDOWN, stops_instances
 
 

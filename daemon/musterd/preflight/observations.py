@@ -9,8 +9,8 @@ from muster_common.model.cloud import Contact, GroupRule, Instance
 from muster_common.model.reports.backup import BackupReport
 from muster_common.model.scaling_group import ScalingGroup
 from muster_spec.protocol.node_facts import NodeFacts
-from muster_spec.spec.addresses import Balancer
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.addresses import Balancer
 from muster_spec.zone_loss import Verdict
 
 DEVICE_PORTS = {2224: "pcsd", 5403: "corosync-qnetd"}  # of a quorum device

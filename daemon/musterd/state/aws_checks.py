@@ -13,8 +13,8 @@ from muster_common import patience
 from muster_common.messages.cluster.aws_changes import TAG_MISSING
 from muster_common.messages.message import Problem
 from muster_spec.protocol.aws_fault import AwsFault, Need
-from muster_spec.spec.addresses import AddressKind
 from muster_spec.spec.schema import DiscoverySource
+from muster_spec.spec.sections.addresses import AddressKind
 from musterd.interfaces.peer_protocol import Hello
 from musterd.preflight import instance_checks
 from musterd.state import cluster_peers, fencing_proofs, queries

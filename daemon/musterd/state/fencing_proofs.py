@@ -8,7 +8,7 @@ device.
 from collections.abc import Mapping
 from dataclasses import replace
 
-from muster_spec.spec.fencing import Proof
+from muster_spec.spec.sections.fencing import Proof
 from muster_spec.tables.fencing import stonith
 from musterd.state import cluster_peers, fences
 from musterd.state.evolve import evolve

@@ -40,9 +40,9 @@ from muster_spec.protocol.disk_space import DiskAlarm
 from muster_spec.protocol.fence_cause import FenceCause
 from muster_spec.protocol.members import Member, Membership
 from muster_spec.protocol.node_facts import NodeFacts
-from muster_spec.spec.addresses import ALLOCATE, Address, Balancer, DnsName
 from muster_spec.spec.loader import Settings
 from muster_spec.spec.schema import Tags
+from muster_spec.spec.sections.addresses import ALLOCATE, Address, Balancer, DnsName
 from musterd.election.messages import State
 from musterd.interfaces.peer_protocol import Hello
 from musterd.preflight.observations import Check

@@ -12,8 +12,8 @@ from muster_common.messages.cloud.dns_names import RECORD_AWAITED
 from muster_common.messages.message import Problems
 from muster_common.model.cloud import Inherited, Instance, Node, Volume
 from muster_spec.protocol.members import Member
-from muster_spec.spec.addresses import ALLOCATE, Address
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.addresses import ALLOCATE, Address
 from muster_spec.tables import shared_disks
 from musterd.state.node_state import FloatingIp, NodeState, Topic
 

@@ -15,8 +15,8 @@ from muster_common.text.durations import milliseconds
 from muster_spec.cib.pcs import scalar
 from muster_spec.cib.rules import rule_words
 from muster_spec.spec import node_names
-from muster_spec.spec.constraints import Location
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.constraints import Location
 from muster_spec.tables import resource_ids
 from muster_spec.tables.constraints import relations
 from muster_spec.tables.nodes import ZONE

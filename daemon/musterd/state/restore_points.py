@@ -1,8 +1,8 @@
 """Which volumes and file systems need backups."""
 
 from muster_common.model.cloud import Instance, Volume
-from muster_spec.spec.efs import Efs
-from muster_spec.spec.shared_disks import SharedDisk
+from muster_spec.spec.sections.efs import Efs
+from muster_spec.spec.sections.shared_disks import SharedDisk
 from muster_spec.tables import efs
 from muster_spec.tables.data import stores
 from musterd.state import cluster_peers

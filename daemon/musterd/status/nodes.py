@@ -11,7 +11,7 @@ from musterd.interfaces.peer_protocol import Hello
 from musterd.state import cluster_peers
 from musterd.state.evolve import evolve
 from musterd.state.node_state import NodeState, Topic
-from musterd.status.timestamps import rfc3339
+from musterd.status.subjects.timestamps import rfc3339
 
 # Created once: the tag may be on thousands of instances that run no musterd.
 _UNHEARD = phases.PEER_UNHEARD()

@@ -19,8 +19,8 @@ from musterd.lifecycle.completion import unverified
 from musterd.lifecycle.readiness import decided_elsewhere, disagreement, formed_elsewhere
 from musterd.state import cluster_peers, fencing_proofs, queries, repairs
 from musterd.state.node_state import RECENT, NodeState, Outlook, Topic, Trouble
-from musterd.status import scaling, stack
 from musterd.status.problems import absence, without_quorum
+from musterd.status.subjects import scaling, stack
 
 SEEN_WITHIN = 20.0  # seconds after the daemon's start by which Pacemaker must respond
 ELECTED_WITHIN = 20.0  # seconds with the token; without problems there is a leader by then

@@ -55,7 +55,7 @@ from musterd.state import (
     secret,
 )
 from musterd.state.node_state import Moving, NodeState, Topic
-from musterd.status import (
+from musterd.status.subjects import (
     aws_faults,
     database_backups,
     disk_space,
@@ -74,7 +74,7 @@ from musterd.status import (
     successors,
     units,
 )
-from musterd.status.addresses import addresses, is_unconfirmed, names
+from musterd.status.subjects.addresses import addresses, is_unconfirmed, names
 
 # Troubles of these actions are the phase's reason, not findings beside it.
 _SHOWN_AS_REASON = frozenset({"identity", "spec", "token", "store"})

@@ -25,12 +25,12 @@ from musterd.preflight.checks import loss_noticed
 from musterd.preflight.observations import Examination
 from musterd.state import activities, queries
 from musterd.state.node_state import NodeState
-from musterd.status import aws_faults, balancers, database_backups, efs_backups, snapshots
-from musterd.status.addresses import addresses, names
 from musterd.status.nodes import nodes
 from musterd.status.problems import findings, unseen
-from musterd.status.replicas import replicas
-from musterd.status.timestamps import rfc3339
+from musterd.status.subjects import aws_faults, balancers, database_backups, efs_backups, snapshots
+from musterd.status.subjects.addresses import addresses, names
+from musterd.status.subjects.replicas import replicas
+from musterd.status.subjects.timestamps import rfc3339
 
 # The other activities are states of nodes, which status lists anyway.
 _WORK = (

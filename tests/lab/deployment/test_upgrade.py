@@ -40,7 +40,7 @@ WITHOUT_WRAPPER = (
 APPLICATION = Path("usr/lib/muster/app")
 # What a later version may add: a key of the spec, a word of the hello, a word of a node's facts.
 ADDED = {
-    "muster_spec/spec/cluster_tables.py": ("    token_ms: ", "    join_ms: int = 50\n"),
+    "muster_spec/spec/sections/cluster_tables.py": ("    token_ms: ", "    join_ms: int = 50\n"),
     "musterd/interfaces/peer_protocol.py": (
         "    applied: ByWord",
         '    later: tuple[str, ...] = ("word",)\n',

@@ -16,8 +16,8 @@ from muster_common.model.cloud import (
     Volume,
     VolumeSnapshot,
 )
-from muster_spec.spec.addresses import DnsName
-from muster_spec.spec.shared_disks import NewVolume
+from muster_spec.spec.sections.addresses import DnsName
+from muster_spec.spec.sections.shared_disks import NewVolume
 from musterd.interfaces.ports import SMALLEST
 from surroundings import Surroundings
 

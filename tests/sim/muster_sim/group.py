@@ -19,7 +19,7 @@ from muster_common.model.scaling_group import (
 from muster_common.model.steps import Verb
 from muster_sim.bad_region import BadRegion
 from muster_spec.protocol.helper_protocol import Done
-from muster_spec.spec.auto_scaling import AutoScaling
+from muster_spec.spec.sections.auto_scaling import AutoScaling
 
 JOIN_TIMEOUT, HOOK_TIMEOUT = 120, 1800
 HOOKS = (

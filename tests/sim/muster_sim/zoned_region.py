@@ -13,7 +13,7 @@ from muster_common.model.repair import RepairResult
 from muster_sim.bad_region import BY_USER, BadRegion
 from muster_sim.voting import FENCE
 from muster_sim.watchdogs import DETECTION, WatchdogCluster
-from muster_spec.spec.fencing import Fallback, Fencing
+from muster_spec.spec.sections.fencing import Fallback, Fencing
 from muster_spec.tables.fencing.fence_agents import OWN_AGENT
 
 ZONES = "abc"

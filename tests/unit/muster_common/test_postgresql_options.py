@@ -10,8 +10,8 @@ from muster_common.messages.stores import postgresql as messages
 from muster_common.postgresql import options as postgresql_options
 from muster_spec import workloads
 from muster_spec.plan.validate import validate
-from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Cluster, Spec
+from muster_spec.spec.sections.resources import Resource
 
 DB = Resource("db", postgresql_options.AGENT, clone={"promotable": True, "notify": True})
 

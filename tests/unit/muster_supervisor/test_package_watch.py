@@ -19,7 +19,8 @@ from muster_common.pacemaker.attributes import PACKAGES
 from muster_supervisor import package_check
 from muster_supervisor.duties.packages import GRACE, RECHECK, ROUND, UNIT, PackageWatch
 from muster_supervisor.observation import Observation, Ring
-from musterd.status import packages, problems
+from musterd.status import problems
+from musterd.status.subjects import packages
 from samples import cluster, founder
 from supervisor_host import ScriptedHost
 

@@ -21,7 +21,7 @@ from muster_common.pacemaker.attributes import REFUSALS
 from muster_supervisor.duties.refusals import RefusalWatch
 from muster_supervisor.observation import Observation, Ring
 from muster_supervisor.readiness import needs
-from musterd.status import successors
+from musterd.status.subjects import successors
 from supervisor_host import ScriptedHost
 
 

@@ -9,10 +9,10 @@ from muster_common.messages.cloud import balancers as messages
 from muster_common.messages.message import Problem
 from muster_common.model.config_diff import PcsCommand
 from muster_spec import ports
-from muster_spec.spec.addresses import Balancer
-from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.values import Options
+from muster_spec.spec.sections.addresses import Balancer
+from muster_spec.spec.sections.resources import Resource
+from muster_spec.spec.sections.values import Options
 from muster_spec.tables.addresses.base import AddressTable, Operations, Planned, creating
 from muster_spec.tables.checks import at
 from muster_spec.tables.facts import Facts

@@ -4,11 +4,17 @@ from collections.abc import Iterator
 
 from muster_common.model.config_diff import Owner, PcsCommand
 from muster_spec.cib.pcs import pairs
-from muster_spec.spec.addresses import AddressAgent, AddressKind, AnyAddress, Balancer, DnsName
-from muster_spec.spec.constraints import Location
-from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.values import Options, Scalar
+from muster_spec.spec.sections.addresses import (
+    AddressAgent,
+    AddressKind,
+    AnyAddress,
+    Balancer,
+    DnsName,
+)
+from muster_spec.spec.sections.constraints import Location
+from muster_spec.spec.sections.resources import Resource
+from muster_spec.spec.sections.values import Options, Scalar
 from muster_spec.tables.facts import Facts
 from muster_spec.tables.resource_ids import START_BAN, address_resources
 from muster_spec.tables.resources.base import PrimitiveTable, operation_words

@@ -6,10 +6,10 @@ It comes last in its group, because its agent waits 20 s or more for Route 53.
 from collections.abc import Iterator
 
 from muster_common.model.config_diff import PcsCommand
-from muster_spec.spec.addresses import DnsName
-from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.values import Scalar
+from muster_spec.spec.sections.addresses import DnsName
+from muster_spec.spec.sections.resources import Resource
+from muster_spec.spec.sections.values import Scalar
 from muster_spec.tables.addresses.base import (
     NAME_AGENT,
     AddressTable,

@@ -14,8 +14,8 @@ from muster_spec.cib.pcs import scalar
 from muster_spec.cib.resources import agent_of
 from muster_spec.cib.tracked import Fragment, Read, Reading, nonempty, read_pairs
 from muster_spec.spec import loader
-from muster_spec.spec.addresses import BALANCER, Address, Balancer, DnsName
-from muster_spec.spec.resources import Resource
+from muster_spec.spec.sections.addresses import BALANCER, Address, Balancer, DnsName
+from muster_spec.spec.sections.resources import Resource
 from muster_spec.tables.addresses import balancers
 from muster_spec.tables.addresses.base import (
     AWS_AGENTS,

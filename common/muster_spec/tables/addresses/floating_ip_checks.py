@@ -6,8 +6,8 @@ from ipaddress import IPv4Network
 from muster_common.messages.message import Problem
 from muster_common.messages.tables import addresses as messages
 from muster_common.model.cloud import Instance
-from muster_spec.spec.addresses import Address, AddressAgent, AddressKind
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.addresses import Address, AddressAgent, AddressKind
 from muster_spec.tables.checks import at
 
 # The first four addresses of a subnet and its last one belong to AWS (VPC user guide, subnet CIDR

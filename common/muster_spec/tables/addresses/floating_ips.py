@@ -11,10 +11,10 @@ from collections.abc import Iterator
 from muster_common.messages.message import Problem
 from muster_common.model.config_diff import PcsCommand
 from muster_spec.cib.tracked import Fragment
-from muster_spec.spec.addresses import Address, AddressAgent, AddressKind
-from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.values import Scalar
+from muster_spec.spec.sections.addresses import Address, AddressAgent, AddressKind
+from muster_spec.spec.sections.resources import Resource
+from muster_spec.spec.sections.values import Scalar
 from muster_spec.tables.addresses.base import (
     AWS_AGENTS,
     GUARD,

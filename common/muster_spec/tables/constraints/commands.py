@@ -5,7 +5,7 @@ from functools import singledispatch
 
 from muster_common.model.config_diff import Owner, PcsCommand, Stage
 from muster_spec.cib.rules import rule_words
-from muster_spec.spec.constraints import (
+from muster_spec.spec.sections.constraints import (
     Colocation,
     Constraint,
     Location,

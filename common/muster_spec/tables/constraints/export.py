@@ -6,7 +6,7 @@ from xml.etree.ElementTree import Element
 from muster_common.pacemaker.cib_reader import plain
 from muster_spec.cib.rules import rule_text
 from muster_spec.cib.tracked import Fragment, Read, Reading, refused
-from muster_spec.spec.values import PATTERN
+from muster_spec.spec.sections.values import PATTERN
 
 # Element -> its attributes that the spec can express -> their keys.
 _KEYS: Mapping[str, Mapping[str, str]] = {

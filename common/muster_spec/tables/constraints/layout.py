@@ -2,9 +2,9 @@
 
 from collections.abc import Iterator
 
-from muster_spec.spec.constraints import Colocation
-from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.constraints import Colocation
+from muster_spec.spec.sections.resources import Resource
 from muster_spec.tables import resource_ids
 from muster_spec.tables.data import stores
 

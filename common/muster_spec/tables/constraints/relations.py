@@ -9,10 +9,17 @@ from dataclasses import dataclass, replace
 from itertools import pairwise
 
 from muster_common.postgresql.options import AGENT as POSTGRESQL
-from muster_spec.spec.addresses import AnyAddress
-from muster_spec.spec.constraints import Action, Colocation, Constraint, Location, Order, Ticket
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.values import PATTERN
+from muster_spec.spec.sections.addresses import AnyAddress
+from muster_spec.spec.sections.constraints import (
+    Action,
+    Colocation,
+    Constraint,
+    Location,
+    Order,
+    Ticket,
+)
+from muster_spec.spec.sections.values import PATTERN
 from muster_spec.tables.addresses import base
 from muster_spec.tables.data import constraints as data_constraints
 from muster_spec.tables.resource_ids import address_resources, members_of

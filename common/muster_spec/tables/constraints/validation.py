@@ -9,9 +9,9 @@ from muster_common.messages.tables.common import PATTERN_INVALID
 from muster_spec.cib.pcs import pattern_of
 from muster_spec.cib.rules import is_rule, rule_words
 from muster_spec.spec import contradictions
-from muster_spec.spec.constraints import Colocation, Constraint, Location, Order, Ticket
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.values import PATTERN
+from muster_spec.spec.sections.constraints import Colocation, Constraint, Location, Order, Ticket
+from muster_spec.spec.sections.values import PATTERN
 from muster_spec.tables import resource_ids
 from muster_spec.tables.checks import at
 from muster_spec.tables.constraints.relations import (

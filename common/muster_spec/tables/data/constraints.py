@@ -2,8 +2,8 @@
 
 from collections.abc import Iterable, Iterator
 
-from muster_spec.spec.constraints import Colocation, Constraint, Order
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.constraints import Colocation, Constraint, Order
 from muster_spec.tables import resource_ids
 from muster_spec.tables.data import stores
 

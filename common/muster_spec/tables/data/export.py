@@ -9,10 +9,10 @@ from muster_common.data_directories import AGENT
 from muster_common.errors import SettingsError
 from muster_spec.cib.pcs import scalar
 from muster_spec.spec import loader
-from muster_spec.spec.efs import Efs
-from muster_spec.spec.resources import Data, Resource
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.values import Options
+from muster_spec.spec.sections.efs import Efs
+from muster_spec.spec.sections.resources import Data, Resource
+from muster_spec.spec.sections.values import Options
 from muster_spec.tables.constraints import relations
 from muster_spec.tables.data import stores
 from muster_spec.tables.data.validation import validate

@@ -9,10 +9,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from muster_common.data_directories import AGENT, COPY_SUFFIX, MOUNT_AGENT, MOUNTS
-from muster_spec.spec.efs import Efs
-from muster_spec.spec.resources import Data, Resource
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.values import Options
+from muster_spec.spec.sections.efs import Efs
+from muster_spec.spec.sections.resources import Data, Resource
+from muster_spec.spec.sections.values import Options
 from muster_spec.tables import efs
 from muster_spec.tables.facts import NO_FACTS, Facts
 

@@ -9,8 +9,8 @@ from muster_common.data_directories import overlap
 from muster_common.messages.message import Problem
 from muster_common.messages.tables import data as messages
 from muster_spec.cib.pcs import scalar
-from muster_spec.spec.resources import Data, Resource
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.resources import Data, Resource
 from muster_spec.tables import resource_ids
 from muster_spec.tables.checks import at
 from muster_spec.tables.data import stores

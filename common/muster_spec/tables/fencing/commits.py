@@ -6,9 +6,9 @@ from muster_common.pacemaker import fallback
 from muster_common.postgresql.options import AGENT
 from muster_common.safety import commit_fence
 from muster_spec.cib.pcs import scalar
-from muster_spec.spec.addresses import AddressAgent, AnyAddress
-from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.addresses import AddressAgent, AnyAddress
+from muster_spec.spec.sections.resources import Resource
 from muster_spec.tables import resource_ids
 from muster_spec.tables.fencing.watchdog import list_meta
 

@@ -17,8 +17,8 @@ from muster_common.redaction import is_secret
 from muster_spec.cib import resources
 from muster_spec.cib.pcs import pairs
 from muster_spec.cib.tracked import Fragment, nonempty
-from muster_spec.spec.fencing import FALLBACK_KEY, Fencing, StonithDevice
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.fencing import FALLBACK_KEY, Fencing, StonithDevice
 from muster_spec.tables.checks import at, ids_of, validate_each, validate_options
 from muster_spec.tables.facts import Facts
 from muster_spec.tables.fencing import stonith

@@ -6,8 +6,8 @@ from xml.etree.ElementTree import Element
 
 from muster_common.redaction import is_secret
 from muster_spec.cib.tracked import Fragment, Read, Reading, read_pairs, refused
-from muster_spec.spec.fencing import Fencing
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.fencing import Fencing
 from muster_spec.tables.fencing import stonith
 from muster_spec.tables.fencing.fence_agents import stops_instances
 from muster_spec.tables.fencing.predecessor import candidates, predecessor, redirect

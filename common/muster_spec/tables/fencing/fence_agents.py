@@ -11,7 +11,7 @@ from muster_common.text import durations
 from muster_spec.cib.pcs import scalar
 from muster_spec.spec import agent_sets
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.values import Options
+from muster_spec.spec.sections.values import Options
 
 OWN_AGENT = agent_sets.FENCE_AGENT
 AWS_AGENT = "fence_aws"  # the distribution's

@@ -13,9 +13,9 @@ from muster_common.model.config_diff import Owner, Part, PcsCommand, Place, Stag
 from muster_common.pacemaker.cib_reader import plain
 from muster_spec.cib.pcs import pattern_of
 from muster_spec.cib.tracked import Fragment, Read, Reading, refused
-from muster_spec.spec.fencing import FALLBACK_KEY, FencingLevel
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.values import HOST_NAME, PATTERN
+from muster_spec.spec.sections.fencing import FALLBACK_KEY, FencingLevel
+from muster_spec.spec.sections.values import HOST_NAME, PATTERN
 from muster_spec.tables.checks import at
 from muster_spec.tables.facts import Facts
 from muster_spec.tables.fencing import watchdog

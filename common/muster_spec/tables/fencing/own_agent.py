@@ -8,7 +8,7 @@ from muster_common.messages.message import Problem
 from muster_common.messages.tables.fencing import AGENT_REFUSES_OPTION
 from muster_common.pacemaker.cib_reader import host_map
 from muster_spec.cib.pcs import scalar
-from muster_spec.spec.values import Scalar
+from muster_spec.spec.sections.values import Scalar
 from muster_spec.tables.checks import at
 
 _TARGET = {"port": "i-0"}  # as Pacemaker passes it

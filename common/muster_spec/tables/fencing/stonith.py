@@ -27,7 +27,7 @@ from muster_spec.protocol.members import Member
 from muster_spec.spec import agent_sets
 from muster_spec.spec.digest import beyond_defaults
 from muster_spec.spec.schema import DiscoverySource, Spec
-from muster_spec.spec.values import Scalar
+from muster_spec.spec.sections.values import Scalar
 from muster_spec.tables.checks import at, validate_options
 from muster_spec.tables.fencing import own_agent
 from muster_spec.tables.fencing.fence_agents import (

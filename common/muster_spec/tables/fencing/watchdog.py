@@ -13,9 +13,9 @@ from muster_common.model.config_diff import Owner, PcsCommand, Place
 from muster_common.pacemaker import fallback
 from muster_spec.cib.pcs import scalar
 from muster_spec.cib.tracked import Fragment, Reading, read_pairs
-from muster_spec.spec.fencing import FALLBACK_KEY, Fallback, FencingLevel
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.values import Options
+from muster_spec.spec.sections.fencing import FALLBACK_KEY, Fallback, FencingLevel
+from muster_spec.spec.sections.values import Options
 from muster_spec.tables import efs
 from muster_spec.tables.checks import at
 from muster_spec.tables.facts import Facts

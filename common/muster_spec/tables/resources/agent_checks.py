@@ -18,8 +18,8 @@ from muster_common.postgresql import options as postgresql_options
 from muster_common.postgresql.settings import mistakes
 from muster_common.redaction import command_line
 from muster_spec.cib.pcs import pairs, scalar
-from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.resources import Resource
 from muster_spec.tables.checks import at, validate_each
 from muster_spec.tables.facts import Metadata
 

@@ -10,9 +10,9 @@ from muster_common.model.config_diff import Owner, PcsCommand, Place
 from muster_spec.cib import operations
 from muster_spec.cib.pcs import pairs, scalar
 from muster_spec.cib.tracked import Fragment, Read, Reading, read_pairs
-from muster_spec.spec.fencing import StonithDevice
-from muster_spec.spec.resources import Group, Resource
-from muster_spec.spec.values import CIB_ID, Options
+from muster_spec.spec.sections.fencing import StonithDevice
+from muster_spec.spec.sections.resources import Group, Resource
+from muster_spec.spec.sections.values import CIB_ID, Options
 from muster_spec.tables.checks import at, validate_options
 from muster_spec.tables.resource_ids import clone_id
 from muster_spec.tables.sides import Configuration, Sides

@@ -14,8 +14,8 @@ from muster_common.redaction import is_secret
 from muster_spec.cib import resources
 from muster_spec.cib.pcs import assignments, pairs
 from muster_spec.cib.tracked import Fragment, Reading, nonempty
-from muster_spec.spec.resources import Group, Resource
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.resources import Group, Resource
 from muster_spec.tables import resource_ids
 from muster_spec.tables.checks import at, validate_each, validate_options
 from muster_spec.tables.facts import Facts

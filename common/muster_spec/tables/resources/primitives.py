@@ -17,9 +17,9 @@ from muster_spec.cib import resources
 from muster_spec.cib.pcs import interval, pairs
 from muster_spec.cib.resources import agent_of
 from muster_spec.cib.tracked import Fragment, Read, Reading, read_pairs, refused
-from muster_spec.spec.resources import Resource, is_unit
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.values import Scalar
+from muster_spec.spec.sections.resources import Resource, is_unit
+from muster_spec.spec.sections.values import Scalar
 from muster_spec.tables.addresses.base import address_owners
 from muster_spec.tables.checks import OPTION_NAME, at, ids_of, validate_each, validate_options
 from muster_spec.tables.facts import Facts

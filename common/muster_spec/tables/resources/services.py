@@ -17,9 +17,9 @@ from muster_common.redaction import redact
 from muster_common.text import durations
 from muster_spec.cib.pcs import scalar
 from muster_spec.spec import agent_sets
-from muster_spec.spec.resources import Health, Resource, is_unit
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.values import Options, Scalar
+from muster_spec.spec.sections.resources import Health, Resource, is_unit
+from muster_spec.spec.sections.values import Options, Scalar
 from muster_spec.tables.checks import at
 from muster_spec.tables.sides import Configuration, Sides
 

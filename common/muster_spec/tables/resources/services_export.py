@@ -7,9 +7,9 @@ from dataclasses import replace
 from muster_common.health import checks as health_checks
 from muster_common.health.checks import CHECK_AGENT, SERVICE_AGENT
 from muster_spec.cib.pcs import scalar
-from muster_spec.spec.resources import Health, Resource, is_unit
 from muster_spec.spec.schema import Spec
-from muster_spec.spec.values import Options, Scalar
+from muster_spec.spec.sections.resources import Health, Resource, is_unit
+from muster_spec.spec.sections.values import Options, Scalar
 from muster_spec.tables.resources.services import (
     CHECK_SUFFIX,
     LONG_TIMEOUT,

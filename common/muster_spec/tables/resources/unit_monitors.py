@@ -3,8 +3,8 @@
 from collections.abc import Mapping
 from dataclasses import replace
 
-from muster_spec.spec.resources import Resource, is_unit
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.resources import Resource, is_unit
 
 # One D-Bus call in Pacemaker's executor. The timeout is Pacemaker's own recommendation.
 UNIT_MONITOR: Mapping[str, str] = {"interval": "2s", "timeout": "100s"}

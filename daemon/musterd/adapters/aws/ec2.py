@@ -22,7 +22,7 @@ from muster_common.model.cloud import (
     Tagged,
 )
 from muster_common.model.security_groups import parse_rules
-from muster_spec.spec.shared_disks import NewVolume
+from muster_spec.spec.sections.shared_disks import NewVolume
 from musterd.adapters.aws import api_paths, clock_skew, ec2_limits
 from musterd.adapters.aws.ec2_provisioning import build_volume_request, tagged
 from musterd.adapters.aws.session import Aws, error_code

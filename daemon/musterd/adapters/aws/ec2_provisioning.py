@@ -10,7 +10,7 @@ from typing_extensions import override
 from muster_common import nvme
 from muster_common.aws import owner_tags
 from muster_common.model.cloud import BackupJob, ScheduledVolume, Volume, VolumeSnapshot
-from muster_spec.spec.shared_disks import NewVolume
+from muster_spec.spec.sections.shared_disks import NewVolume
 from musterd.adapters.aws.session import Aws, error_code
 from musterd.interfaces.ports import Provision
 

@@ -11,7 +11,7 @@ from muster_common.messages.cloud.dns_names import (
     NAME_OCCUPIED,
     NAME_OUTSIDE_ZONE,
 )
-from muster_spec.spec.addresses import DnsName
+from muster_spec.spec.sections.addresses import DnsName
 from musterd.adapters.aws.session import Aws, error_code
 from musterd.interfaces.ports import HostedZones
 

@@ -7,7 +7,7 @@ import pytest
 from muster_agent.postgresql.replication.rebuild import Rebuild
 from muster_agent.postgresql.server import ROLE, Server
 from muster_common.replicas.model import Report
-from musterd.status import replicas
+from musterd.status.subjects import replicas
 
 
 def read_fix(members):

@@ -3,7 +3,7 @@
 import pytest
 
 from muster_common.corosync import timeouts
-from muster_spec.spec.cluster_tables import Corosync
+from muster_spec.spec.sections.cluster_tables import Corosync
 
 
 @pytest.mark.parametrize(("token", "seconds"), [(3000, "6.6"), (10_000, "22"), (30_000, "66")])

@@ -10,8 +10,8 @@ from muster_common.host.runner import RunResult
 from muster_common.messages import platforms
 from muster_helper.checks import imds_guard, requirements
 from muster_spec.spec.agent_sets import DISTRIBUTION, MUSTER
-from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Tags
+from muster_spec.spec.sections.resources import Resource
 
 
 def missing(node, release, machine, agent_set, *resources):

@@ -14,8 +14,8 @@ from muster_common.model.config_diff import Comparison
 from muster_common.pacemaker.transition import Action
 from muster_common.postgresql.options import AGENT
 from muster_helper.maintenance import database_changes
-from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Cluster, Spec
+from muster_spec.spec.sections.resources import Resource
 
 RESTART = {"reload": [], "restart": ["shared_buffers"], "lowers": False, "fingerprint": "f1"}
 

@@ -18,9 +18,9 @@ from muster_common.model.config_diff import Comparison
 from muster_common.postgresql.options import AGENT
 from muster_helper.maintenance import database_changes, database_port
 from muster_spec.protocol.members import Member
-from muster_spec.spec.addresses import Balancer
-from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Cluster, Spec
+from muster_spec.spec.sections.addresses import Balancer
+from muster_spec.spec.sections.resources import Resource
 
 CIB = """<cib><configuration><resources><group><primitive id="balancer-5432"><instance_attributes>
 <nvpair name="target_port" value="15432"/></instance_attributes></primitive></group></resources>

@@ -161,6 +161,6 @@ def test_kept_metadata_that_is_broken_is_read_again(node: FakeNode) -> None:
 def test_assumed_fence_is_no_proof(member: FakeMember, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("muster_common.pacemaker.fallback.is_assumed", lambda *_: True)
     member.fences[MEMBERS[1].name] = "success"
-    monkeypatch.setattr("muster_spec.spec.fencing.Fencing.has_fallback", True)
+    monkeypatch.setattr("muster_spec.spec.sections.fencing.Fencing.has_fallback", True)
     with failed(TEST_ONLY_ASSUMED):
         fence(member.host(), OTHER)

@@ -15,7 +15,7 @@ from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import pcs_tokens
 from muster_helper.membership.add_node import admit
 from muster_helper.membership.remove_node import expel
-from muster_spec.spec.cluster_tables import QuorumDevice
+from muster_spec.spec.sections.cluster_tables import QuorumDevice
 from refused import refused
 
 DEVICE = "quorum {\n device {\n  net {\n   host: 10.9.0.5\n   algorithm: lms\n  }\n }\n}\n"

@@ -8,9 +8,9 @@ from generated_specs import commands, compared, facts, live_cluster, made, membe
 from muster_common.model.config_diff import Owner
 from muster_spec.plan import read
 from muster_spec.plan.export import exported
-from muster_spec.spec.cluster_tables import Remote
-from muster_spec.spec.fencing import FALLBACK_KEY
 from muster_spec.spec.loader import of_tables, tables_of
+from muster_spec.spec.sections.cluster_tables import Remote
+from muster_spec.spec.sections.fencing import FALLBACK_KEY
 from muster_spec.tables.registry import TABLES
 from recordings import EVERY_TABLE, settings
 

@@ -6,9 +6,9 @@ from generated_specs import without_keys
 from muster_common.messages.message import Problem
 from muster_common.messages.tables import resources as messages
 from muster_common.messages.tables.common import OPTION_UNKNOWN
-from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Cluster, Spec
-from muster_spec.spec.values import Scalar
+from muster_spec.spec.sections.resources import Resource
+from muster_spec.spec.sections.values import Scalar
 from muster_spec.tables.facts import Metadata
 from muster_spec.tables.resources import agent_checks
 from muster_spec.tables.resources.agent_checks import OPERATION_OPTIONS, UNIT

@@ -8,8 +8,8 @@ from generated_specs import commands, compared, exported_from, made, problems
 from muster_common.errors import SettingsError
 from muster_common.messages.cloud import balancers as messages
 from muster_common.messages.spec import KEY_UNKNOWN, KEY_UNUSABLE
-from muster_spec.spec.addresses import Balancer
 from muster_spec.spec.loader import of_tables
+from muster_spec.spec.sections.addresses import Balancer
 
 ARN = "arn:aws:elasticloadbalancing:eu-west-1:123456789012:targetgroup/front/0123456789abcdef"
 

@@ -12,8 +12,8 @@ from muster_common.messages.tables import constraints as messages
 from muster_common.messages.tables.common import CIB_ID_TWICE, PATTERN_INVALID
 from muster_common.redaction import command_line
 from muster_spec.shapes import adapter
-from muster_spec.spec.constraints import Location
 from muster_spec.spec.schema import Cluster, Spec
+from muster_spec.spec.sections.constraints import Location
 from muster_spec.tables.constraints import relations
 
 SPEC = """

@@ -12,8 +12,8 @@ from muster_common.messages.tables.common import CIB_ID_TWICE
 from muster_common.pacemaker.cib_reader import pairs
 from muster_spec.plan import read
 from muster_spec.spec.loader import of_tables
-from muster_spec.spec.resources import Data
-from muster_spec.spec.shared_disks import NewVolume
+from muster_spec.spec.sections.resources import Data
+from muster_spec.spec.sections.shared_disks import NewVolume
 from muster_spec.tables import resource_ids, shared_disks
 from muster_spec.tables.constraints import relations
 

@@ -7,8 +7,8 @@ from generated_specs import commands as built
 from muster_common import fence_options
 from muster_common.messages.tables.fencing import SPEC_HOST_MAP_WRONG
 from muster_spec.protocol.members import Member
-from muster_spec.spec.fencing import Fencing
 from muster_spec.spec.schema import Cluster, Spec
+from muster_spec.spec.sections.fencing import Fencing
 from muster_spec.tables.fencing import fence_agents, stonith
 
 OWN = {each.name for each in fence_options.PARAMETERS}

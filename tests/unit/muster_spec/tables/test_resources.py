@@ -26,10 +26,10 @@ from muster_common.messages.tables.resources import (
 )
 from muster_common.model.cloud import Instance
 from muster_common.model.config_diff import PcsCommand
-from muster_spec.spec.addresses import Address, AddressAgent, AddressKind, DnsName
-from muster_spec.spec.resources import Group, Resource
 from muster_spec.spec.schema import Cluster, Spec
-from muster_spec.spec.values import Options
+from muster_spec.spec.sections.addresses import Address, AddressAgent, AddressKind, DnsName
+from muster_spec.spec.sections.resources import Group, Resource
+from muster_spec.spec.sections.values import Options
 from muster_spec.tables import resource_ids
 from muster_spec.tables.addresses import base, floating_ip_checks
 from samples import instances

@@ -8,11 +8,11 @@ from generated_specs import problems, without_keys
 from muster_common.messages.message import Problem
 from muster_common.messages.tables import shared_disks as messages
 from muster_common.model.cloud import Instance, InstanceState, InstanceType, Volume
-from muster_spec.spec.constraints import Order
-from muster_spec.spec.fencing import Fencing, Proof
-from muster_spec.spec.resources import Group, Resource
 from muster_spec.spec.schema import Cluster, Spec
-from muster_spec.spec.shared_disks import NewVolume, SharedDisk
+from muster_spec.spec.sections.constraints import Order
+from muster_spec.spec.sections.fencing import Fencing, Proof
+from muster_spec.spec.sections.resources import Group, Resource
+from muster_spec.spec.sections.shared_disks import NewVolume, SharedDisk
 from muster_spec.tables import shared_disks
 
 VOLUME = "vol-0123456789abcdef0"

@@ -13,11 +13,11 @@ from muster_common.model.cloud import InstanceState
 from muster_common.model.config_diff import PcsCommand
 from muster_common.pacemaker import cib_reader
 from muster_spec.protocol.members import Member
-from muster_spec.spec.cluster_tables import Remote
-from muster_spec.spec.fencing import Fencing
-from muster_spec.spec.resources import Resource
 from muster_spec.spec.schema import Cluster, Discovery, DiscoverySource, Spec
-from muster_spec.spec.values import Scalar
+from muster_spec.spec.sections.cluster_tables import Remote
+from muster_spec.spec.sections.fencing import Fencing
+from muster_spec.spec.sections.resources import Resource
+from muster_spec.spec.sections.values import Scalar
 from muster_spec.tables.fencing import stonith
 from samples import instances
 

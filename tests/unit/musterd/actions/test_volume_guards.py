@@ -11,8 +11,8 @@ from tests.unit.musterd.operations.members import conductor, formed, says
 from muster_common.errors import MusterError
 from muster_common.model.cloud import Volume
 from muster_common.model.cluster import Phase
-from muster_spec.spec.resources import Data, Resource
-from muster_spec.spec.shared_disks import NewVolume, SharedDisk
+from muster_spec.spec.sections.resources import Data, Resource
+from muster_spec.spec.sections.shared_disks import NewVolume, SharedDisk
 from musterd.actions import plan_apply, provision
 from musterd.election.messages import Role
 from musterd.state import cluster_peers

@@ -13,7 +13,7 @@ from muster_common.messages.host import EC2_NOT_ANSWERING, REGION_UNKNOWN
 from muster_helper.repair.facts import StatusCheck
 from muster_helper.system import ec2_instance, imds
 from muster_helper.system.ec2_instance import Owned
-from muster_spec.spec.shared_disks import NewVolume
+from muster_spec.spec.sections.shared_disks import NewVolume
 from musterd.adapters.aws.ec2_provisioning import Ec2Provision
 from musterd.adapters.aws.session import Aws
 from refused import failed

@@ -10,8 +10,8 @@ from muster_common.messages.phases import PEER_UNHEARD
 from muster_common.model.cloud import InstanceState
 from muster_common.model.cluster import Candidates
 from muster_common.model.placement import ClusterResource, ResourceState
-from muster_spec.spec.addresses import Address
 from muster_spec.spec.schema import Cluster
+from muster_spec.spec.sections.addresses import Address
 from musterd.actions import floating_ips, observe
 from musterd.election import machine
 from musterd.election.messages import Durable, Role

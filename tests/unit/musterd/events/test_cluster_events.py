@@ -10,7 +10,7 @@ from muster_common.messages.cluster.running import ADDRESS_FAILED_OVER, ADDRESS_
 from muster_common.model.cluster import ClusterState, PastFence
 from muster_common.model.placement import ClusterNode, ClusterResource, NodeCondition, ResourceState
 from muster_common.model.reboot_mark import RebootMark, Stage
-from muster_spec.spec.addresses import Address
+from muster_spec.spec.sections.addresses import Address
 from musterd.events.cluster_events import ClusterEvent, derive_events
 from musterd.events.peers import ClusterSeen
 from musterd.state.node_state import FloatingIp, NodeState

@@ -26,7 +26,7 @@ from tests.unit.musterd.lifecycle.test_scaling import (
 from muster_common.messages.cloud import auto_scaling as messages
 from muster_common.model.scaling_group import Refresh
 from musterd.lifecycle.scaling_rules import LONGEST_PAUSE, Act
-from musterd.status import scaling as status
+from musterd.status.subjects import scaling as status
 
 
 def held(state, **how):

@@ -6,8 +6,8 @@ from tests.unit.musterd.operations.members import conductor, done, says
 
 from muster_common.messages.cluster.quorum import PCS_AWAITED
 from muster_common.model.steps import Verb
-from muster_spec.spec.cluster_tables import Quorum, QuorumDevice
-from muster_spec.spec.resources import Resource
+from muster_spec.spec.sections.cluster_tables import Quorum, QuorumDevice
+from muster_spec.spec.sections.resources import Resource
 from musterd.lifecycle import next_step
 from samples import codes, wanting
 

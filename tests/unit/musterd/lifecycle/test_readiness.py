@@ -14,9 +14,9 @@ from muster_common.messages.cluster.membership import (
 from muster_common.messages.phases import HOST_NAME_CHANGED, HOST_NAME_SHARED, READING_METADATA
 from muster_common.messages.tables.addresses import INTERFACES_DIFFER
 from muster_common.messages.values import VALUE_INVALID
-from muster_spec.spec.addresses import Address, AddressKind
-from muster_spec.spec.cluster_tables import Corosync
-from muster_spec.spec.fencing import Fencing
+from muster_spec.spec.sections.addresses import Address, AddressKind
+from muster_spec.spec.sections.cluster_tables import Corosync
+from muster_spec.spec.sections.fencing import Fencing
 from musterd.actions.observe import IDENTITY
 from musterd.election.messages import Durable
 from musterd.events.node import SurveyDone

@@ -30,9 +30,9 @@ from muster_common.model.scaling_group import (
     Takeover,
 )
 from muster_common.pacemaker.placement import read_placement
-from muster_spec.spec.auto_scaling import AutoScaling
 from muster_spec.spec.loader import of_tables
 from muster_spec.spec.schema import Replace, ReplaceMode
+from muster_spec.spec.sections.auto_scaling import AutoScaling
 from muster_spec.tables.auto_scaling import AutoScalingTable
 from musterd.actions import scaling as actions
 from musterd.events import scaling as events
@@ -42,7 +42,7 @@ from musterd.preflight import group_checks
 from musterd.preflight.observations import Observations
 from musterd.state import fences, repairs
 from musterd.state.node_state import Fence, Topic, Trouble
-from musterd.status import scaling as status
+from musterd.status.subjects import scaling as status
 from promotable import STATEFUL, crm_mon_xml
 from samples import IDS, NAMES, NOW, cluster, codes, founder, terminated, wanting
 

@@ -7,7 +7,7 @@ from muster_common.model.cluster import Phase
 from muster_common.model.placement import ClusterNode, NodeCondition
 from muster_spec.protocol.members import Member
 from muster_spec.protocol.node_facts import NodeFacts
-from muster_spec.spec.fencing import Fencing, Proof
+from muster_spec.spec.sections.fencing import Fencing, Proof
 from musterd.election.messages import Durable, Role
 from musterd.state.node_state import FencingProof, NodeState
 from samples import ADDRESSES, IDS, NAMES, NOW, cluster, decision, facts, founder, heard, wanting

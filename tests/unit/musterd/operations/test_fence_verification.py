@@ -25,8 +25,8 @@ from muster_common.model.cluster import Phase
 from muster_common.model.placement import ClusterResource, NodeCondition, ResourceState
 from muster_spec.protocol.helper_protocol import WireMember
 from muster_spec.protocol.members import Member
-from muster_spec.spec.addresses import Address
-from muster_spec.spec.fencing import Fencing, Proof
+from muster_spec.spec.sections.addresses import Address
+from muster_spec.spec.sections.fencing import Fencing, Proof
 from musterd.actions.fencing import FENCED
 from musterd.election.messages import Role
 from musterd.events.work import ReturnDenied, troubled

@@ -17,7 +17,7 @@ from musterd.lifecycle import membership_inputs
 from musterd.operations import fence_verification, reboots
 from musterd.state import needed_copies
 from musterd.state.node_state import FenceTest, ReplicaChange
-from musterd.status import local_data
+from musterd.status.subjects import local_data
 from promotable import STATEFUL, crm_mon_xml
 from samples import IDS, NAMES, NOW, codes
 

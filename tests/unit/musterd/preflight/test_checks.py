@@ -14,10 +14,10 @@ from muster_common.messages.spec import NO_CLUSTER_NAME
 from muster_common.messages.tables.addresses import ADDRESS_IN_SEVERAL_SUBNETS, SOURCE_DEST_CHECK_ON
 from muster_common.model.cloud import Contact, GroupRule
 from muster_spec.protocol.node_facts import CorosyncConfig
-from muster_spec.spec.addresses import Address, AddressKind
-from muster_spec.spec.cluster_tables import Corosync, Quorum, QuorumDevice
-from muster_spec.spec.fencing import Fencing
-from muster_spec.spec.resources import Resource
+from muster_spec.spec.sections.addresses import Address, AddressKind
+from muster_spec.spec.sections.cluster_tables import Corosync, Quorum, QuorumDevice
+from muster_spec.spec.sections.fencing import Fencing
+from muster_spec.spec.sections.resources import Resource
 from musterd.preflight.checks import checks
 from musterd.preflight.observations import Check, Connectivity, Observations
 from samples import IDS, NAMES, facts, instances, settings

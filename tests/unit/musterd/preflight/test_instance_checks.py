@@ -11,8 +11,8 @@ from muster_common.messages.cloud.fence_agent import SHUTDOWN_NOT_SKIPPED, SHUTD
 from muster_common.messages.message import Message
 from muster_common.messages.spec import ADDRESSES_TOO_MANY
 from muster_common.model.cloud import Attributes, Instance, InstanceType
-from muster_spec.spec.addresses import Address, AddressKind
-from muster_spec.spec.fencing import Fencing, Proof
+from muster_spec.spec.sections.addresses import Address, AddressKind
+from muster_spec.spec.sections.fencing import Fencing, Proof
 from musterd.preflight.instance_checks import errors, limits, shutdowns
 from samples import instances, settings
 

@@ -11,8 +11,8 @@ from muster_common.messages.platforms import GUARD_WITHOUT_RULES
 from muster_common.messages.tables import efs as of_efs
 from muster_common.messages.workloads import WORKLOAD_PORT_BLOCKED
 from muster_common.model.cloud import Contact, GroupRule
-from muster_spec.spec.efs import Efs
-from muster_spec.spec.resources import Resource
+from muster_spec.spec.sections.efs import Efs
+from muster_spec.spec.sections.resources import Resource
 from musterd.actions.run_preflight import Examiner
 from musterd.preflight.checks import checks
 from musterd.preflight.observations import Connectivity, Observations

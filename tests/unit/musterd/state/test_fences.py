@@ -19,7 +19,7 @@ from muster_common.model.placement import (
     ResourceState,
 )
 from muster_common.model.repair import RepairResult
-from muster_spec.spec.fencing import Fallback, Fencing
+from muster_spec.spec.sections.fencing import Fallback, Fencing
 from musterd.actions.fencing import START
 from musterd.actions.observe import SURVEY
 from musterd.engine.durable_record import record_of

@@ -12,7 +12,8 @@ from muster_common.messages.tables.addresses import SOURCE_DEST_CHECK_ON
 from muster_spec.protocol.aws_fault import AwsFault, Need
 from muster_spec.spec.loader import of_tables
 from musterd.state.node_state import Topic, Trouble
-from musterd.status import aws_faults, problems
+from musterd.status import problems
+from musterd.status.subjects import aws_faults
 
 
 @pytest.mark.parametrize(

@@ -18,9 +18,9 @@ from muster_common.model.cloud import GroupRule
 from muster_common.model.cluster import ClusterState, Phase
 from muster_common.model.placement import ClusterResource, ResourceState
 from muster_spec.protocol.members import FoundingDecision, Member
-from muster_spec.spec.addresses import Balancer
 from muster_spec.spec.loader import load
 from muster_spec.spec.schema import Tags
+from muster_spec.spec.sections.addresses import Balancer
 from musterd.actions.balancers import BALANCERS
 from musterd.election import machine
 from musterd.election.messages import Durable
@@ -29,10 +29,10 @@ from musterd.preflight.observations import Observations
 from musterd.state import balancers
 from musterd.state.moment import Moment
 from musterd.state.node_state import BalancerView, NodeState, ReceivedHello, Topic, Trouble
-from musterd.status import balancers as shown
 from musterd.status.hello import hello_of
 from musterd.status.metrics import metrics_of
 from musterd.status.public_status import status_of
+from musterd.status.subjects import balancers as shown
 
 MEMBERS = tuple(Member(f"i-{n:017x}", f"ip-10-0-0-1{n}", f"10.0.0.1{n}") for n in (1, 2, 3))
 NAMES = tuple(each.name for each in MEMBERS)

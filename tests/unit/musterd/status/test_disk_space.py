@@ -14,8 +14,8 @@ from muster_spec.protocol.disk_space import DiskAlarm, alarms
 from musterd.adapters.node import filesystems
 from musterd.events.peers import HelloReceived
 from musterd.interfaces.peer_protocol import hello_body, read_hello
-from musterd.status import disk_space
 from musterd.status.hello import hello_of
+from musterd.status.subjects import disk_space
 from samples import IDS, NAMES, NOW, decision, founder, heard
 
 GIB = 1024**3

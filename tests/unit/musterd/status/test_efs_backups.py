@@ -7,11 +7,12 @@ from tests.unit.musterd.operations.members import formed
 
 from muster_common.model.cloud import BackupJob
 from muster_common.model.scaling_group import ScalingGroup
-from muster_spec.spec.efs import Efs
-from muster_spec.spec.resources import Data, Resource
+from muster_spec.spec.sections.efs import Efs
+from muster_spec.spec.sections.resources import Data, Resource
 from musterd.state.node_state import GroupMemory
 from musterd.state.restore_points import FILE_SYSTEMS
-from musterd.status import efs_backups, problems
+from musterd.status import problems
+from musterd.status.subjects import efs_backups
 
 HOUR, NOW, ID = 3600, 1_800_000_000, "fs-00000001"
 OVERDUE, FAILED, AUTOMATIC = (

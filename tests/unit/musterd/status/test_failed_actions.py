@@ -10,7 +10,7 @@ from muster_common.messages.cluster import retries as messages
 from muster_common.model.reports.retries import Outlook
 from muster_common.pacemaker import cluster_state
 from muster_monitor import notices
-from musterd.status import failed_actions
+from musterd.status.subjects import failed_actions
 
 
 def cluster(marks):

@@ -12,12 +12,12 @@ from muster_common.model.cloud import InstanceState
 from muster_common.model.cluster import PastFence
 from muster_common.pacemaker import cluster_state
 from muster_monitor import notices
-from muster_spec.spec.fencing import Fallback, Fencing
+from muster_spec.spec.sections.fencing import Fallback, Fencing
 from musterd.events.cluster_events import derive_events
 from musterd.events.peers import ClusterSeen
-from musterd.status import fallback
 from musterd.status.problems import absence
 from musterd.status.public_status import status_of
+from musterd.status.subjects import fallback
 from samples import MEMBERS, NAMES, cluster, decision, founder, instances, wanting
 
 AT, COMPLETED = 1_797_499_340.0, "2026-12-17 09:22:20Z"

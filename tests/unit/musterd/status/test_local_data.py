@@ -18,7 +18,7 @@ from muster_common.pacemaker.transition import Action
 from muster_common.safety.local_data import move_objection, read
 from muster_spec.spec.loader import of_tables
 from muster_spec.tables.data.validation import validate
-from musterd.status import local_data
+from musterd.status.subjects import local_data
 
 HEAD = """[cluster]
 name = "shop"

@@ -17,7 +17,7 @@ from muster_common.model.cluster import Candidates, Phase
 from muster_spec.protocol.helper_protocol import WireMember
 from muster_spec.protocol.members import FoundingDecision, Member, Membership
 from muster_spec.protocol.node_facts import CorosyncConfig
-from muster_spec.spec.addresses import Address
+from muster_spec.spec.sections.addresses import Address
 from muster_spec.tables.resource_ids import wanted_ids
 from musterd.election.messages import Accepted, Durable, Role
 from musterd.events.work import survey_begun, troubled

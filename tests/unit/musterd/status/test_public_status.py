@@ -21,9 +21,9 @@ from muster_common.model.cluster import ClusterState, Phase
 from muster_common.model.placement import ClusterNode, ClusterResource, NodeCondition, ResourceState
 from muster_spec.protocol.members import FoundingDecision, Member
 from muster_spec.protocol.node_facts import HeldState
-from muster_spec.spec.addresses import Address, AddressAgent
 from muster_spec.spec.loader import load
 from muster_spec.spec.schema import Tags
+from muster_spec.spec.sections.addresses import Address, AddressAgent
 from musterd.election import machine
 from musterd.election.messages import Durable
 from musterd.events.work import troubled

@@ -12,9 +12,9 @@ from muster_common.model.cluster import PastFence
 from muster_common.model.placement import ClusterNode, NodeCondition, ResourceState
 from musterd.interfaces.peer_protocol import hello_body, read_hello
 from musterd.operations.maintenance import Request, checked
-from musterd.status.addresses import addresses
 from musterd.status.hello import hello_of
 from musterd.status.problems import findings
+from musterd.status.subjects.addresses import addresses
 from refused import refused
 from samples import heard
 

@@ -19,8 +19,8 @@ from muster_spec.spec.schema import Tags
 from musterd.events.peers import ClusterSeen
 from musterd.lifecycle import bootstrap
 from musterd.state.node_state import Outlook
-from musterd.status import database_backups, replicas
 from musterd.status.public_status import status_of
+from musterd.status.subjects import database_backups, replicas
 from promotable import DRBD, HANA, PAF, STATEFUL, crm_mon_xml
 
 __all__ = ["known"]

@@ -8,11 +8,11 @@ from tests.unit.musterd.operations.members import formed
 from muster_common.messages.stores import restore_points as messages
 from muster_common.model.cloud import ScheduledVolume, Volume, VolumeSnapshot
 from muster_monitor import health
-from muster_spec.spec.resources import Data, Resource
-from muster_spec.spec.shared_disks import SharedDisk
+from muster_spec.spec.sections.resources import Data, Resource
+from muster_spec.spec.sections.shared_disks import SharedDisk
 from musterd.actions.snapshots import SNAPSHOTS
 from musterd.state.node_state import SharedDisks, Topic
-from musterd.status import snapshots
+from musterd.status.subjects import snapshots
 
 HOUR, NOW, VOLUME = 3600, 1_800_000_000, "vol-00000001"
 OVERDUE, FAILED = messages.SNAPSHOT_OVERDUE.code, messages.SNAPSHOT_FAILED.code

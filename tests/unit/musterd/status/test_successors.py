@@ -16,7 +16,7 @@ from muster_spec.protocol.node_facts import CorosyncConfig
 from musterd.lifecycle import damaged_files, follow_cluster
 from musterd.state.node_state import Fence
 from musterd.status import phase, problems
-from musterd.status.successors import findings
+from musterd.status.subjects.successors import findings
 from samples import MEMBERS, NAMES, NOW, cluster, decision, facts, founder, heard
 
 A, B, C = NAMES[:3]

@@ -9,7 +9,8 @@ from muster.history.incidents import Event, incidents
 from muster_common.messages import units as messages
 from muster_common.pacemaker import cluster_state
 from musterd.events.cluster_events import derive_events
-from musterd.status import problems, units
+from musterd.status import problems
+from musterd.status.subjects import units
 from samples import NAMES, founder
 
 AT = 1_797_499_340

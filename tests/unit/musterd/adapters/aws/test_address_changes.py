@@ -10,8 +10,8 @@ import samples
 from fake_ec2 import Fault, testing
 from muster_common.model.cluster import Candidates, ClusterState
 from muster_spec.protocol.members import Member, Membership
-from muster_spec.spec.addresses import Address, AddressKind, DnsName
 from muster_spec.spec.schema import Monitoring
+from muster_spec.spec.sections.addresses import Address, AddressKind, DnsName
 from musterd.actions import aws_checks as actions
 from musterd.actions.floating_ips import HOLDERS, _holders_due
 from musterd.adapters.aws.ec2 import Ec2
@@ -19,7 +19,7 @@ from musterd.adapters.aws.route53 import Route53
 from musterd.events.aws_checks import AwsChecked
 from musterd.state import aws_checks
 from musterd.state.node_state import FloatingIp
-from musterd.status import aws_faults
+from musterd.status.subjects import aws_faults
 
 TAG = [{"Key": "muster:cluster", "Value": "web"}]
 SECONDARY = Address(IPv4Address("127.10.0.100"))

@@ -13,9 +13,9 @@ from fake_ec2.policy import Policy
 from muster_check import policy
 from muster_common.errors import SecretError
 from muster_common.model.cluster import Candidates
-from muster_spec.spec.addresses import ALLOCATE, Address
 from muster_spec.spec.schema import Secret
-from muster_spec.spec.shared_disks import NewVolume, SharedDisk
+from muster_spec.spec.sections.addresses import ALLOCATE, Address
+from muster_spec.spec.sections.shared_disks import NewVolume, SharedDisk
 from musterd.actions import provision
 from musterd.actions.run_preflight import Examiner
 from musterd.adapters.aws.ec2 import Ec2

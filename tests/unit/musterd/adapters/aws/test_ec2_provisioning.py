@@ -9,7 +9,7 @@ from fake_ec2 import Policy, Region, testing
 from fake_ec2.model import ACCOUNT
 from fake_ec2.policy import fill
 from muster_common.messages.cloud import aws as messages
-from muster_spec.spec.shared_disks import NewVolume
+from muster_spec.spec.sections.shared_disks import NewVolume
 from musterd.adapters.aws.ec2 import Ec2
 from musterd.adapters.aws.ec2_provisioning import Ec2Provision, tagged
 from musterd.adapters.aws.session import Aws

@@ -12,7 +12,7 @@ from muster_common.messages.cloud.dns_names import (
     NAME_OUTSIDE_ZONE,
 )
 from muster_common.messages.message import Message
-from muster_spec.spec.addresses import DnsName
+from muster_spec.spec.sections.addresses import DnsName
 from musterd.adapters.aws.route53 import Route53
 from musterd.adapters.aws.session import Aws
 

@@ -9,7 +9,7 @@ from muster_common.model.placement import ResourceState
 from muster_spec.tables import resource_ids
 from musterd.state import queries
 from musterd.state.node_state import FloatingIp, NodeState
-from musterd.status import address_moves, balancers
+from musterd.status.subjects import address_moves, balancers
 
 
 def findings(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:

@@ -6,7 +6,7 @@ from typing import Annotated, ClassVar
 
 from pydantic import ConfigDict, Field
 
-from muster_spec.spec.values import HOST_NAME, STRICT, CibId, Options, Scalar, text
+from muster_spec.spec.sections.values import HOST_NAME, STRICT, CibId, Options, Scalar, text
 
 FALLBACK_KEY = "fencing.fallback"
 # A node's name, `regexp%PATTERN` or `attrib%NAME=VALUE`.

@@ -6,10 +6,10 @@ from muster_api.models import RestorePointStatus
 from muster_common.messages.message import Problem
 from muster_common.messages.stores import restore_points as messages
 from muster_common.model.cloud import BackupJob
-from muster_spec.spec.efs import Efs
+from muster_spec.spec.sections.efs import Efs
 from musterd.state import restore_points
 from musterd.state.node_state import NodeState
-from musterd.status.timestamps import rfc3339
+from musterd.status.subjects.timestamps import rfc3339
 
 _AUTOMATIC_VAULT = "aws/efs/automatic-backup-vault"
 _COMPLETED = "COMPLETED"

@@ -5,7 +5,7 @@ from typing import Annotated, ClassVar
 
 from pydantic import ConfigDict, Field
 
-from muster_spec.spec.values import STRICT
+from muster_spec.spec.sections.values import STRICT
 
 
 @dataclass(frozen=True)

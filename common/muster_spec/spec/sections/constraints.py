@@ -5,7 +5,7 @@ from typing import Annotated, ClassVar, Literal
 
 from pydantic import ConfigDict, Field
 
-from muster_spec.spec.values import CIB_ID, HOST_NAME, PATTERN, STRICT, CibId, Role, text
+from muster_spec.spec.sections.values import CIB_ID, HOST_NAME, PATTERN, STRICT, CibId, Role, text
 
 # A resource, or several: `regexp%PATTERN`.
 _RESOURCES = rf"{CIB_ID}|^{PATTERN}[^\x00-\x1f]+$"

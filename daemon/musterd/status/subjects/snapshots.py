@@ -6,10 +6,10 @@ from muster_api.models import RestorePointStatus
 from muster_common.messages.message import Problem
 from muster_common.messages.stores import restore_points as messages
 from muster_common.model.cloud import Volume, VolumeSnapshot
-from muster_spec.spec.shared_disks import SharedDisk
+from muster_spec.spec.sections.shared_disks import SharedDisk
 from musterd.state import cluster_peers, queries, restore_points
 from musterd.state.node_state import NodeState
-from musterd.status.timestamps import rfc3339
+from musterd.status.subjects.timestamps import rfc3339
 
 _LONGEST_SCHEDULE = 24  # hours, of the Terraform module
 _GRACE = 2  # hours: Data Lifecycle Manager starts within one, and the snapshot must complete

@@ -10,7 +10,7 @@ from muster_common.postgresql.options import BACKUP_CODE
 from musterd.state import queries
 from musterd.state.node_state import NodeState
 from musterd.state.replicas import replica_sets
-from musterd.status.timestamps import rfc3339
+from musterd.status.subjects.timestamps import rfc3339
 
 _OVERDUE = 36  # hours: one is due after 24, and may take long
 

@@ -11,8 +11,8 @@ from muster_common.model.cluster import ClusterState
 from muster_common.model.reports import unconfirmed
 from muster_common.model.reports.local_data import OF_MOUNTS, Cause, LocalData
 from muster_common.text.toml_writer import format_value
-from muster_spec.spec.resources import Data, Resource, is_plain_path
 from muster_spec.spec.schema import Spec
+from muster_spec.spec.sections.resources import Data, Resource, is_plain_path
 from muster_spec.tables.data import validation
 from musterd.state import needed_copies
 from musterd.state.node_state import NodeState

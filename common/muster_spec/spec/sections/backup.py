@@ -6,7 +6,7 @@ from typing import Annotated, ClassVar
 from pydantic import ConfigDict
 
 from muster_common.aws.s3_locations import ACCOUNT, BUCKET, Location
-from muster_spec.spec.values import STRICT, text
+from muster_spec.spec.sections.values import STRICT, text
 
 # No wildcard or variable of IAM: `muster policy` puts the prefix into an ARN.
 _PREFIX = r"^(?:[A-Za-z0-9_=-][A-Za-z0-9_.=-]*(?:/|$))*$"

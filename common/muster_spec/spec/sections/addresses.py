@@ -9,7 +9,7 @@ from typing import Annotated, ClassVar, Literal
 
 from pydantic import ConfigDict, Discriminator, Field, Tag
 
-from muster_spec.spec.values import STRICT, CibId, Role, text
+from muster_spec.spec.sections.values import STRICT, CibId, Role, text
 
 _IAM_ROLE = r"^arn:aws[a-z-]*:iam::[0-9]{12}:role/[A-Za-z0-9+=,.@_/-]{1,576}$"
 # Requires a dot: a single label cannot be a record of a hosted zone.

@@ -5,7 +5,7 @@ from typing import Annotated, ClassVar, Literal
 
 from pydantic import ConfigDict, Field
 
-from muster_spec.spec.values import HOST_NAME, STRICT, Options, text
+from muster_spec.spec.sections.values import HOST_NAME, STRICT, Options, text
 
 _TOKEN_FILE = "/etc/muster/qnetd-token"  # noqa: S105 - where it is
 

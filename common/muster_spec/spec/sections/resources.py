@@ -7,7 +7,7 @@ from typing import Annotated, ClassVar
 from pydantic import ConfigDict, Field
 
 from muster_common.health.checks import is_off
-from muster_spec.spec.values import STRICT, CibId, Options, Scalar, text
+from muster_spec.spec.sections.values import STRICT, CibId, Options, Scalar, text
 
 Utilization = dict[str, Annotated[int, Field(ge=0)]]
 # No `.` or `..`, and nothing that a shell, a unit file or /proc/mounts would need quoted.

@@ -5,7 +5,7 @@ from typing import Annotated, ClassVar
 
 from pydantic import ConfigDict, Field
 
-from muster_spec.spec.values import STRICT, CibId, text
+from muster_spec.spec.sections.values import STRICT, CibId, text
 
 # Without categories: mount(8) splits its options at commas.
 _CONTEXT = r"^[a-z0-9_]+:[a-z0-9_]+:[A-Za-z0-9_]+:s[0-9]{1,2}$"

@@ -5,7 +5,7 @@ from typing import Annotated, ClassVar, Literal
 
 from pydantic import ConfigDict, Field
 
-from muster_spec.spec.values import STRICT, CibId, text
+from muster_spec.spec.sections.values import STRICT, CibId, text
 
 
 @dataclass(frozen=True)

@@ -6,8 +6,8 @@ from typing import Annotated, ClassVar
 
 from pydantic import ConfigDict
 
-from muster_spec.spec.resources import Utilization
-from muster_spec.spec.values import HOST_NAME, STRICT, Options, text
+from muster_spec.spec.sections.resources import Utilization
+from muster_spec.spec.sections.values import HOST_NAME, STRICT, Options, text
 
 # Names that mean something else to pcs, to resolvers, or to every host (RFC 6761).
 _TAKEN = frozenset({"all", "localhost", "localdomain"})

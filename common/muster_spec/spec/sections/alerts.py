@@ -5,7 +5,7 @@ from typing import Annotated, ClassVar
 
 from pydantic import ConfigDict, Field
 
-from muster_spec.spec.values import STRICT, CibId, Options, text
+from muster_spec.spec.sections.values import STRICT, CibId, Options, text
 
 # A program, or one of muster's own.
 _PROGRAM = r"^(/[^\x00-\x1f]+|muster:(sns|eventbridge|webhook))$"

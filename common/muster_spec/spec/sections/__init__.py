@@ -1,0 +1,1 @@
+"""The schema of each table of muster.toml."""

@@ -1,0 +1,1 @@
+"""What status says about each subject, and its findings."""
