@@ -26,15 +26,14 @@ FOLDERS = (*source_tree.FOLDERS, "packaging", "tests", "tools")
 # not those in its own line; the modules of one package may import each other.
 LAYERS = {
     "muster_common": """
-        paths process polling atomic_files root_paths redaction saved_text durations nvme lease
-        sizes
-        aws.s3_locations shell patience postgresql_settings data_directories
-        toml_writer proxies address_options health_checks pacemaker.values pacemaker.attributes
-        messages toml_text join_spec corosync pacemaker.transition
+        paths process polling atomic_files root_paths redaction text nvme lease
+        aws.s3_locations patience postgresql.settings data_directories
+        proxies address_options health.checks pacemaker.values pacemaker.attributes
+        messages join_spec corosync pacemaker.transition
         errors interruption
-        model.readiness tcp_sockets
-        aws fence_options postgresql_options host
-        model health_probes health_commands
+        model.reports.readiness tcp_sockets
+        aws fence_options postgresql host
+        model health
         replicas tcp_probe
         pacemaker
         pacemaker.live
@@ -168,8 +167,8 @@ COMPOSITION = {"app", "__main__"}
 # No I/O, no clock, no chance: layers, and modules of layers that are not pure as a whole.
 PURE = (
     "muster_common.redaction", "muster_common.messages", "muster_common.errors",
-    "muster_common.text.saved_text", "muster_common.text.toml_text", "muster_common.text.toml_writer",
-    "muster_common.text.durations", "muster_common.text.sizes", "muster_common.model", "muster_common.safety",
+    "muster_common.text", "muster_common.model", "muster_common.safety",
+    "muster_common.records.data_ledger", "muster_common.records.volume_switches",
     "muster_common.replicas", "muster_common.aws.s3_locations", "muster_common.pacemaker",
     "muster_common.corosync", "muster_spec", "muster_helper.repair", "muster_common.lease",
     "muster_common.aws.owner_tags",

@@ -30,7 +30,7 @@ def run(argv: Sequence[str], timeout: float, follow: Callable[[str], None]) -> R
         return "".join(lines)
 
     try:
-        child = subprocess.Popen(  # noqa: S603 (no shell)
+        child = subprocess.Popen(
             argv,
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
