@@ -124,7 +124,10 @@ LAYERS = {
     """,
     "muster_api": """
         constants json_fields
-        models
+        models errors
+        transport
+        event_follower
+        goals
     """,
     "muster": """
         errors user_files
@@ -157,7 +160,6 @@ OTHERS = {  # what a project package may import beside itself
     "muster": {BASE, API, "muster_check"},  # which is its own part that needs libraries
 }
 EXCEPTIONS = {  # what a program may import of another
-    "muster_monitor": ("muster.client", "muster.errors"),  # the public client
     "muster_check": ("muster_helper", "muster_user_data"),  # the trial build; user data's parser
 }
 # Layers that only the composition root uses: the rest sees the ports.

@@ -1,1 +1,1 @@
-"""The public contract of the control sockets. Standard library only."""
+"""The contract of the control sockets, and requests to them. Standard library only."""

@@ -3,8 +3,8 @@
 import re
 from collections.abc import Mapping, Sequence
 
-from muster.client.goals import is_lagging
 from muster_api.constants import CLUSTER_NAME, ERROR
+from muster_api.goals import is_lagging
 from muster_api.json_fields import Document, flag, part, rows, text
 
 HEALTHY = "Healthy"

@@ -11,10 +11,10 @@ from dataclasses import asdict
 from http.client import HTTPException
 from pathlib import Path
 
-from muster.client.event_follower import Follower
-from muster.client.transport import Transport
-from muster.errors import ClientError
+from muster_api.errors import ClientError
+from muster_api.event_follower import Follower
 from muster_api.json_fields import Document, part, text
+from muster_api.transport import Transport
 from muster_common import atomic_files
 from muster_common.model.reports.monitoring import REPORT_FILE, MonitorReport
 from muster_common.redaction import redact

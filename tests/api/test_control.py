@@ -20,8 +20,8 @@ from aiohttp import web
 from openapi_spec_validator import validate
 
 from control_door import STATUS, Door, event_at
-from muster.client.transport import Transport
 from muster.errors import RefusedError
+from muster_api.transport import Transport
 from muster_common.errors import CloudError, CloudErrorKind, HelperError, MusterError, SettingsError
 from muster_common.messages.message import Problem
 from muster_common.messages.peers import BODY_NOT_EMPTY

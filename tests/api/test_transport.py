@@ -15,7 +15,6 @@ from pathlib import Path
 import pytest
 from aiohttp import web
 
-from muster.client.transport import ANSWER_LIMIT, Transport, explain
 from muster.errors import (
     NotAllowedError,
     RefusedError,
@@ -23,6 +22,7 @@ from muster.errors import (
     UnreachableError,
 )
 from muster_api.constants import ADMIN_SOCKET, STATUS_SOCKET
+from muster_api.transport import ANSWER_LIMIT, Transport, explain
 
 MORE = web.AppKey("more", asyncio.Event)
 
@@ -153,7 +153,7 @@ def test_no_socket_means_unreachable(tmp_path: Path) -> None:
 @pytest.mark.parametrize(("installed", "told"), [(False, "not a muster node"), (True, "systemctl")])
 def test_starting_musterd_is_suggested_only_on_a_node(tmp_path, monkeypatch, installed, told):
     daemon = tmp_path if installed else tmp_path / "none"
-    monkeypatch.setattr("muster.client.transport.DAEMON", str(daemon))
+    monkeypatch.setattr("muster_api.transport.DAEMON", str(daemon))
     assert told in "\n".join(explain(FileNotFoundError(), STATUS_SOCKET).lines())
 
 

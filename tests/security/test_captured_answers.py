@@ -19,11 +19,11 @@ from hypothesis import strategies as st
 from tests.unit.muster.conftest import Musterd, context_in, counted
 
 from muster.cli import main as cli
-from muster.client.transport import Transport
 from muster.cluster import cluster_change, names, root_helper
 from muster.rotation import stores, tokens
 from muster.spec import spec_file, spread
 from muster_api import models
+from muster_api.transport import Transport
 from played_pacemaker import CIB, SHOWN
 
 PAGE = Path(__file__).parents[2] / "docs/security.md"

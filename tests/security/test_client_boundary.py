@@ -11,8 +11,8 @@ import pytest
 CLIENT = Path(__file__).parents[2] / "client"
 # Through these a module gets musterd's answers.
 HEARS = (
-    *("muster.client.transport", "muster.client.client", "muster.client.goals"),
-    *("muster.client.event_follower", "muster.image.remote"),
+    *("muster_api.transport", "muster.client.client", "muster_api.goals"),
+    *("muster_api.event_follower", "muster.image.remote"),
 )
 RUNS = ("subprocess", "muster_common.process", "muster.cluster.programs")
 MAKES = {"Trusted", "Command", "cast", "system", "popen"}
@@ -54,7 +54,7 @@ def test_no_module_that_reads_musterd_changes_the_cluster():
     [
         "import subprocess\ncontext.client.status()",
         "from muster.cluster import programs\nself._context.client.plan()",
-        "from muster.client.transport import Transport\ntrusted.Command(['pcs', name])",
+        "from muster_api.transport import Transport\ntrusted.Command(['pcs', name])",
         "Trusted(text(context.client.leave(''), 'member'))",
     ],
 )

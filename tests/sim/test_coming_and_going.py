@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from muster.client.transport import ACTIVATION
+from muster_api.transport import ACTIVATION
 from muster_common.errors import CloudError, CloudErrorKind
 from muster_common.messages.cluster.membership import MEMBERS_UNLISTED
 from muster_common.messages.message import Problem

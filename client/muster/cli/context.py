@@ -5,10 +5,10 @@ import sys
 import time
 from collections.abc import Callable, Mapping
 
-from muster.client.transport import Transport
 from muster.display.layout import Screen, printable
 from muster.errors import NotAllowedError
 from muster_api.constants import ADMIN_SOCKET, SPEC_FILE, STATUS_FILE, STATUS_SOCKET
+from muster_api.transport import Transport
 
 TYPE_CHECKING = False  # typing's own constant costs 4 ms of import
 if TYPE_CHECKING:

@@ -14,13 +14,14 @@ import dataclasses
 from collections.abc import Iterator
 from typing import Literal, TypeVar, get_args, get_origin, get_type_hints
 
-from muster.client import goals, plain_files
-from muster.client.event_follower import Follower
-from muster.client.transport import Transport
+from muster.client import plain_files
 from muster.errors import UnreachableError
+from muster_api import goals
 from muster_api.constants import ADMIN_SOCKET, STATUS_FILE, STATUS_SOCKET
+from muster_api.event_follower import Follower
 from muster_api.json_fields import Document
 from muster_api.models import Event, FindingStatus, Operation, Plan, Status
+from muster_api.transport import Transport
 
 Goal = Literal["formed", "healthy"]
 Model = TypeVar("Model")

@@ -5,9 +5,9 @@ import json
 from collections.abc import Iterable
 
 from muster.cli.context import Context
-from muster.client.event_follower import Follower
 from muster.display import humanize, status_view
 from muster_api.constants import Exit
+from muster_api.event_follower import Follower
 from muster_api.json_fields import Document, text
 
 EXAMPLE = """examples:

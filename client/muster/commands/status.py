@@ -88,7 +88,7 @@ def _lines(
 
 def _watch(context: Context, options: argparse.Namespace) -> int:
     """Show the status after each event, and every two seconds to update the ages."""
-    from muster.client.event_follower import Follower  # lazy: only for watching
+    from muster_api.event_follower import Follower  # lazy: only for watching
 
     in_place = context.terminal and not options.json
     shown: list[str] = []

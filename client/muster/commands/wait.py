@@ -6,8 +6,8 @@ from muster.cli import remote_options
 from muster.cli.context import Context
 from muster.cli.options import seconds as seconds
 from muster.cli.progress import Progress
-from muster.client.goals import GOALS, wait_for
 from muster_api.constants import Exit
+from muster_api.goals import GOALS, wait_for
 from muster_api.json_fields import Document, text
 
 EXAMPLE = """example:

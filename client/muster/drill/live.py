@@ -7,7 +7,6 @@ from pathlib import Path
 
 from muster.cli import failovers
 from muster.cli.context import Context
-from muster.client import goals
 from muster.cluster import (
     cluster_change,
     drill_marks,
@@ -24,6 +23,7 @@ from muster.drill.outages import Sample
 from muster.drill.plan import Facts, Plan, Request, refusal
 from muster.drill.sequence import FenceTestError
 from muster.errors import ClientError, RefusedError
+from muster_api import goals
 from muster_api.constants import Work
 from muster_api.json_fields import number, rows, text
 from muster_common.corosync import corosync_conf, timeouts

@@ -6,13 +6,13 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from muster.client import journal
-from muster.client.transport import Transport
 from muster.cluster.status import query_cib, query_status
 from muster.display.humanize import parse
 from muster.errors import ClientError
 from muster.history import fresh_starts
 from muster.history.incidents import KINDS, Event, Fence, Incident, incidents
 from muster_api.json_fields import Document, number, part, text
+from muster_api.transport import Transport
 from muster_common.pacemaker import crm_mon, fallback
 from muster_common.redaction import redact
 

@@ -1,6 +1,6 @@
 """Interprets a cluster's status for instance replacement."""
 
-from muster.client import goals
+from muster_api import goals
 from muster_api.constants import REMOTE
 from muster_api.json_fields import Document, flag, part, rows, text
 from muster_common.messages.tables.shared_disks import VOLUME_ATTACHED_ELSEWHERE

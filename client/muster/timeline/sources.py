@@ -4,11 +4,11 @@ import os
 from collections.abc import Iterable
 
 from muster.client import journal
-from muster.client.transport import Transport
 from muster.display.node_activity import History
 from muster.errors import ClientError, NotAllowedError
 from muster.timeline.lanes import tells_founding
 from muster_api.json_fields import Document, decode
+from muster_api.transport import Transport
 
 NEW = 3600.0  # seconds of journal to read, from musterd's first entry
 

@@ -13,10 +13,10 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from muster.aws import Aws, NoResponseError, RefusedByAwsError
-from muster.client.transport import ANSWER_LIMIT
 from muster.errors import ClientError, UnreachableError
 from muster_api.constants import Exit
 from muster_api.json_fields import Document, decode, flag, part, rows, text
+from muster_api.transport import ANSWER_LIMIT
 
 POLICY = "inspect-policy.json"
 POLL = 0.5  # seconds

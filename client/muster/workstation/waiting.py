@@ -8,12 +8,12 @@ from math import inf
 
 from muster.aws import Aws
 from muster.cli.context import Context
-from muster.client import goals
 from muster.display.humanize import span
 from muster.errors import ClientError, FailedError, TimedOutError, UnreachableError
 from muster.jobs import protocol
 from muster.workstation import instances, launches, ssm
 from muster.workstation.jobs import Job
+from muster_api import goals
 from muster_api.constants import Exit
 from muster_api.json_fields import Document, decode, flag, part, rows, text
 from muster_common import polling

@@ -9,9 +9,9 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
-from muster.client import goals
-from muster.client.transport import Transport
 from muster.errors import ClientError
+from muster_api import goals
+from muster_api.transport import Transport
 from muster_chaos.checker import RECONNECT, Event, Status
 from muster_chaos.workloads import Workload
 from muster_common.host import mounts

@@ -18,7 +18,7 @@ import played_agents
 import rotation
 from cib_meaning import meaning
 from example_specs import with_distribution_agent
-from muster.client import goals
+from muster_api import goals
 from muster_helper.cluster import cib
 from muster_lab.client import Lab
 from muster_lab.views import Node

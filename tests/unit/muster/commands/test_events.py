@@ -9,9 +9,9 @@ from tests.unit.muster.conftest import Musterd, counted, printed
 
 from muster.cli import main as cli
 from muster.cli.context import Context
-from muster.client.event_follower import Follower
-from muster.client.transport import Transport
 from muster.errors import UnreachableError
+from muster_api.event_follower import Follower
+from muster_api.transport import Transport
 
 
 def test_kept_events_are_printed_aligned(musterd: Musterd, context: Context) -> None:

@@ -17,9 +17,9 @@ from muster.cli import main as cli
 from muster.cli.context import Context
 from muster.client import plain_files
 from muster.client.client import Client
-from muster.client.transport import EventStream
 from muster.commands import status as status_command
 from muster.errors import UnreachableError
+from muster_api.transport import EventStream
 
 # What a status may import beyond the interpreter's own start, http.client and this package.
 # asyncio, dataclasses (inspect) and typing each cost more than they give here.

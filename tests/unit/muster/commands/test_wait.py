@@ -19,9 +19,8 @@ from tests.unit.muster.conftest import (
 
 from muster.cli import main as cli
 from muster.cli.context import Context
-from muster.client import event_follower, goals
-from muster.client.event_follower import Follower
-from muster_api import models
+from muster_api import event_follower, goals, models
+from muster_api.event_follower import Follower
 
 
 def start(context: Context, *arguments: str) -> Callable[[], int]:

@@ -6,9 +6,9 @@ from types import SimpleNamespace
 import pytest
 
 import samples
-from muster.client import goals
 from muster.display import status_view
 from muster.display.layout import Screen
+from muster_api import goals
 from muster_common.errors import CloudError, CloudErrorKind
 from muster_common.messages.cloud import balancers as messages
 from muster_common.messages.cloud.aws import DENIED

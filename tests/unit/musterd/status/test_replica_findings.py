@@ -6,9 +6,9 @@ from dataclasses import asdict, replace
 import pytest
 from tests.unit.musterd.status.test_public_status import NOW, WALL, known
 
-from muster.client import goals
 from muster.display import status_view
 from muster.display.layout import Screen
+from muster_api import goals
 from muster_common.messages.message import Message, Problem
 from muster_common.model.cluster import Phase
 from muster_common.model.placement import ClusterResource, ResourceState

@@ -3,11 +3,11 @@
 import time
 from math import inf
 
-from muster.client.event_follower import Follower
-from muster.client.transport import Transport
-from muster.errors import FailedError, TimedOutError, UnreachableError
 from muster_api.constants import ERROR
+from muster_api.errors import FailedError, TimedOutError, UnreachableError
+from muster_api.event_follower import Follower
 from muster_api.json_fields import Document, flag, rows, text
+from muster_api.transport import Transport
 
 TYPE_CHECKING = False  # typing's own constant costs 4 ms of import
 if TYPE_CHECKING:

@@ -15,13 +15,6 @@ from queue import Empty, Queue
 from threading import Thread
 from urllib.parse import quote
 
-from muster.errors import (
-    ClientError,
-    NotAllowedError,
-    RefusedError,
-    UnintelligibleError,
-    UnreachableError,
-)
 from muster_api.constants import (
     ADMIN_SOCKET,
     MEMBERS_SECONDS,
@@ -29,6 +22,13 @@ from muster_api.constants import (
     PREFLIGHT_SECONDS,
     STATUS_SOCKET,
     Work,
+)
+from muster_api.errors import (
+    ClientError,
+    NotAllowedError,
+    RefusedError,
+    UnintelligibleError,
+    UnreachableError,
 )
 from muster_api.json_fields import decode, text
 

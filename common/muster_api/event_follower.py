@@ -3,10 +3,10 @@
 import time
 from collections.abc import Callable
 
-from muster.client.transport import EventStream, Transport
-from muster.errors import RefusedError, UnreachableError
 from muster_api.constants import BUSY
+from muster_api.errors import RefusedError, UnreachableError
 from muster_api.json_fields import Document, decode, number, text
+from muster_api.transport import EventStream, Transport
 
 PATIENCE = 30.0  # seconds without an answer before giving up; a restart of musterd takes less
 LATE = 10  # multiplies PATIENCE while the socket accepts but does not answer (a busy machine)
