@@ -65,7 +65,7 @@ SPREAD := $(PYTEST) --dist worksteal --numprocesses 2
 QUICK := -m 'not lab and not long and not slow'
 
 # What `make test` runs; .ci/run adds all other tests that are not long.
-FIRST_TESTS := $(wildcard tests/test_*.py) tests/unit tests/api tests/aws tests/docs tests/recorded tests/released
+FIRST_TESTS := $(wildcard tests/test_*.py) tests/unit tests/postgresql tests/api tests/aws tests/docs tests/recorded tests/released
 FIRST_SEEDS := tests/sim/test_seeds.py tests/sim/test_life.py $(wildcard tests/sim/test_postgresql_*.py)
 FIRST_STEPS := $(addprefix tests/lab/life/,test_1_founding.py test_3_failures.py)
 # The later steps need the history of the failures, but not these.
@@ -118,13 +118,13 @@ stage-region: venv
 	$(PYTEST) tools/fake_ec2
 
 stage-slow:
-	$(SPREAD) -m 'slow and not long' tests/unit
+	$(SPREAD) -m 'slow and not long' tests/unit tests/postgresql
 
 stage-simulation:
 	nice -n 5 $(SPREAD) tests/sim $(FIRST_SEEDS:%=--ignore %)
 
 stage-lab:
-	$(PYTEST) -m 'lab and not long' $(addprefix --ignore tests/,lab/life sim unit)
+	$(PYTEST) -m 'lab and not long' $(addprefix --ignore tests/,lab/life postgresql sim unit)
 
 stage-life:
 	$(PYTEST) --exitfirst tests/lab/life $(NOT_REPEATED:%=--deselect %)
@@ -190,7 +190,7 @@ build/released/%.deb: | $(BIN)/pip
 	    && PYTHONPATH=packaging:common:daemon:client $(abspath $(BIN))/python -m muster_packages deb bookworm
 	mv $(@D)/$*/dist/*.deb $@ && rm -rf $(@D)/$*
 
-COVER ?= tests/unit tests/sim
+COVER ?= tests/unit tests/postgresql tests/sim
 # Branch coverage of the unit tests and the simulation. COVER= selects other tests.
 .PHONY: coverage
 coverage: venv $(if $(filter 0,$(shell id -u)),postgresql-deps)

@@ -14,7 +14,7 @@ REQUIRED = (
     "tests/lab/postgresql/test_failover.py",
     "tests/lab/scheduler/test_record_swap.py",
     "tests/sim/test_supervised.py",
-    "tests/unit/muster_agent/postgresql/test_postgresql_restore.py",
+    "tests/postgresql/test_postgresql_restore.py",
 )
 
 

@@ -14,10 +14,10 @@ import pytest
 
 from fake_ec2 import Instance, Region, addressing
 from fake_ec2.model import Route
-from muster_agent import ec2, ocf
+from muster_agent import cluster, ec2, ocf
 from muster_agent.address import __main__ as agent
 from muster_agent.address import actions, aws_command, kernel
-from muster_common.aws import imds
+from muster_common.aws import imds, resolver
 
 IP = "127.10.0.100"
 
@@ -165,3 +165,11 @@ class Node:
     def calls(self) -> list[str]:
         """Return the EC2 actions that were called, in order."""
         return [call.action for call in self.region.calls.list(service="ec2")]
+
+
+@pytest.fixture(autouse=True)
+def own_folders(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Keep the agents from this machine's state and programs."""
+    monkeypatch.setattr(cluster, "TOOLS", str(tmp_path))
+    monkeypatch.setattr(ocf, "STATE", str(tmp_path))
+    monkeypatch.setattr(resolver, "FOLDER", str(tmp_path))

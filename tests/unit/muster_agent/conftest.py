@@ -8,21 +8,13 @@ from pathlib import Path
 import pytest
 
 from agent_node import FakeKernel, Node
+from agent_node import own_folders as own_folders
 from fake_ec2 import Region, Timing, testing
 from fake_ec2.testing import ca_directory as ca_directory
 from fence_pair import Pair
-from muster_agent import cluster, ocf
 from muster_agent.address import aws_command
 from muster_agent.fence import power
-from muster_common.aws import imds, resolver
-
-
-@pytest.fixture(autouse=True)
-def own_folders(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Keep the agents from this machine's state and programs."""
-    monkeypatch.setattr(cluster, "TOOLS", str(tmp_path))
-    monkeypatch.setattr(ocf, "STATE", str(tmp_path))
-    monkeypatch.setattr(resolver, "FOLDER", str(tmp_path))
+from muster_common.aws import imds
 
 
 @pytest.fixture
