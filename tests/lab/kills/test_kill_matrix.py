@@ -4,7 +4,7 @@ from operator import attrgetter
 
 import pytest
 
-import rotation
+import by_commit
 from muster_kills.cells import Cell, Victim, cells
 from muster_kills.proof import one_cluster
 from muster_kills.run import run, run_all_points
@@ -18,7 +18,7 @@ KEY = attrgetter("key")
 CELLS = [
     cell
     for victim in Victim
-    for cell in rotation.choose([each for each in cells() if each.victim is victim], 1, KEY)
+    for cell in by_commit.choose([each for each in cells() if each.victim is victim], 1, KEY)
 ]
 
 

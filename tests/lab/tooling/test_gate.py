@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-import rotation
+import by_commit
 from muster_gate import checkpoint, soak
 from muster_gate.lanes import choose
 from muster_gate.results import Entry, Part
@@ -315,12 +315,12 @@ def test_committed_checkpoint_keeps_the_choice_of_cases(monkeypatch):
     monkeypatch.setattr(rotation, "CHECKOUT", Path.cwd())
     monkeypatch.delenv("MUSTER_ALL_CASES", raising=False)
     commit("def test_a(): pass")
-    chosen = rotation.choose(range(1000), 5)
+    chosen = by_commit.choose(range(1000), 5)
     gate("--status", "--save")
     commit("def test_a(): pass")
-    assert rotation.choose(range(1000), 5) == chosen
+    assert by_commit.choose(range(1000), 5) == chosen
     commit("def test_b(): pass")
-    assert rotation.choose(range(1000), 5) != chosen
+    assert by_commit.choose(range(1000), 5) != chosen
 
 
 @pytest.mark.parametrize("count", [0, 1, 4, 35])

@@ -13,9 +13,9 @@ from dataclasses import dataclass, field
 
 import pytest
 
+import by_commit
 import debian_packages
 import played_agents
-import rotation
 from cib_meaning import meaning
 from example_specs import with_distribution_agent
 from muster_api import goals
@@ -162,7 +162,7 @@ def prepared(lab: Lab, name: str) -> Workload:
     return Workload(name, lab, text, load(Tags(), filled.with_name("none.toml"), filled).spec)
 
 
-@pytest.fixture(params=rotation.choose(GUIDES, 2))
+@pytest.fixture(params=by_commit.choose(GUIDES, 2))
 def workload(request: pytest.FixtureRequest) -> Iterator[Workload]:
     """The healthy cluster of one example."""
     with own_lab("examples") as lab:
