@@ -312,7 +312,7 @@ surface: venv
 	@PYTHONPATH=tests/released:tools:packaging:common:daemon:client $(BIN)/python -m muster_surface \
 	    --write tests/released/surface.txt
 
-# Copies the policies and the image's scripts into the template and the Terraform module. Commit the result.
+# Copies the policies into the CloudFormation template. Commit the result.
 .PHONY: stack
 stack: venv
 	@$(PACKAGES) stack

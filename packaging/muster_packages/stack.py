@@ -1,30 +1,19 @@
-"""Copies the policies and the Systems Manager document of packaging/aws into the templates.
+"""Copies the policies and the Systems Manager document of packaging/aws into the template.
 
-CloudFormation cannot include a file, so cluster.yaml holds each between two markers. The Terraform
-module has copies, also of the image's scripts, so that its directory is self-contained.
+CloudFormation cannot include a file, so cluster.yaml holds each between two markers.
 """
 
 import json
 import re
-import shutil
 from pathlib import Path
 from typing import Any
 
 from muster_packages.errors import PackagingError
 
-_SHARED = ("inspect-document.json", "ssm-agent-policy.json")
-# Below packaging/.
-MODULE_FILES = (
-    *(f"aws/{name}" for name in (*_SHARED, "operate-document.json", "operate-policy.json")),
-    "image/base-images.json",
-    "image/fetch-ssm-agent.sh",
-    "image/prepare-packages.sh",
-    "image/provision.sh",
-    "image/ssm-agent-key.asc",
-)
 POLICIES = (
     *(f"{each}-policy.json" for each in ("node", "volume-key", "dns", "postgresql", "bucket")),
-    *_SHARED,
+    "inspect-document.json",
+    "ssm-agent-policy.json",
 )
 # Placeholder in the policy -> CloudFormation's value for it.
 FILLED = {
@@ -41,15 +30,13 @@ Json = Any  # what json.loads returns
 
 
 def write(root: Path) -> Path:
-    """Update the templates of the checkout."""
+    """Update the template of the checkout."""
     folder = root / "packaging" / "aws"
     template = folder / "cluster.yaml"
     text = template.read_text(encoding="utf-8")
     for name in POLICIES:
         text = filled(text, name, json.loads((folder / name).read_text(encoding="utf-8")))
     template.write_text(text, encoding="utf-8")
-    for name in MODULE_FILES:
-        shutil.copyfile(folder.parent / name, folder.parent / "terraform/files" / Path(name).name)
     return template
 
 

@@ -94,11 +94,11 @@ def test_the_template_holds_the_nodes_policies(name: str) -> None:
     assert stack.filled(text, name, json.loads((AWS / name).read_text(encoding="utf-8"))) == text
 
 
-@pytest.mark.parametrize("name", stack.MODULE_FILES)
-def test_the_terraform_module_has_current_copies(name: str) -> None:
-    """After a change of one: `make stack`."""
-    source = AWS.parent / name
-    assert (AWS.parent / "terraform/files" / source.name).read_bytes() == source.read_bytes()
+def test_the_terraform_module_has_the_only_copy_of_its_files():
+    """It has no links, so that its directory works alone."""
+    for file in (AWS.parent / "terraform/files").glob("*.*"):
+        assert not file.is_symlink()
+        assert {each.resolve() for each in AWS.parent.glob(f"*/{file.name}")} <= {file.resolve()}
 
 
 def test_each_workload_can_have_its_ports() -> None:
