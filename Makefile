@@ -291,15 +291,17 @@ $(SITE_TOOLS)/.ready: pyproject.toml $(SITE)/package-lock.json | node
 	cp $(SITE)/package*.json $(@D) && cd $(@D) && npm ci --ignore-scripts --no-audit --no-fund
 	touch $@
 
-# Updates the versions of the bundled libraries. Commit the result.
+# Updates the versions of the bundled libraries, and of pandoc and shtab. Commit the result.
 .PHONY: lock
 lock: venv
 	@$(PACKAGES) lock
 
-# Writes the schemas, manual pages, completions and reference pages. Commit the result.
+# Writes the schemas and the tables in two pages, which you commit. The manual pages, completions and
+# reference pages go to build/pages, as in every build of a package.
 .PHONY: pages
 pages: venv
 	@PYTHONPATH=tools:packaging:common:daemon:client $(BIN)/python -m muster_pages
+	@$(PACKAGES) pages
 
 # Rewrites the commands, plans and exports in tests/recorded. Review the diff.
 .PHONY: recordings

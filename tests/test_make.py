@@ -6,6 +6,8 @@ from pathlib import Path
 
 import pytest
 
+from muster_pages import stubs
+
 ROOT = Path(__file__).parents[1]
 
 
@@ -16,7 +18,7 @@ def make(*arguments):
 
 def test_help_lists_every_documented_target():
     pages = [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), *ROOT.glob("contributing/*.md")]
-    text = "".join(page.read_text("utf-8") for page in pages if page.name != "CHANGELOG.md")
+    text = "".join(stubs.read(page) for page in pages if page.name != "CHANGELOG.md")
     documented = set(re.findall(r"`make ([a-z][a-z0-9-]*)", text))
     listed = set(re.findall(r"^  ([a-z0-9-]+) +\S", make("help").stdout, re.MULTILINE))
     assert "test" in documented

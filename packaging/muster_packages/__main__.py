@@ -4,13 +4,13 @@ import sys
 from collections.abc import Iterable
 from pathlib import Path
 
-from muster_packages import checkout, deb, lock, rpm, stack
+from muster_packages import checkout, deb, lock, pages, rpm, stack
 from muster_packages.checkout import Checkout
 from muster_packages.distribution import Target, chosen, everything
 from muster_packages.errors import PackagingError
 
 ROOT = Path(__file__).resolve().parents[2]
-USAGE = "usage: python -m muster_packages deb|rpm RELEASE [ARCH] | all | lock | stack | policy"
+USAGE = "usage: python -m muster_packages deb|rpm RELEASE [ARCH] | all|lock|pages|stack|policy"
 
 
 def main(arguments: list[str]) -> int:
@@ -26,6 +26,8 @@ def main(arguments: list[str]) -> int:
                 _build(here, everything())
             case ["lock"]:
                 lock.write(here)
+            case ["pages"]:
+                print(pages.build(here).relative_to(ROOT))
             case ["stack"]:
                 print(stack.write(ROOT).relative_to(ROOT))
             case ["policy"]:

@@ -32,6 +32,11 @@ class Checkout:
         """The exact bundled libraries, with hashes."""
         return self.root / "packaging" / "requirements.lock"
 
+    @property
+    def tools_lock(self) -> Path:
+        """The exact tools that write the manual pages and completions, with hashes."""
+        return self.root / "packaging" / "page-tools.lock"
+
 
 def load(root: Path) -> Checkout:
     """Read the version and the date of the sources.

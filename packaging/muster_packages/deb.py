@@ -9,7 +9,7 @@ from datetime import UTC, datetime
 from email.utils import format_datetime
 from pathlib import Path
 
-from muster_packages import libraries, tree
+from muster_packages import libraries, pages, tree
 from muster_packages.checkout import Checkout, digest, is_intact, publish
 from muster_packages.distribution import Target, debian
 from muster_packages.errors import PackagingError
@@ -63,7 +63,8 @@ def build(checkout: Checkout, target: Target | None = None) -> Path:
 
 def inputs_of(root: Path) -> list[Path]:
     """Return every input file and directory of a package."""
-    named = [*tree.PACKAGES, "units", "packaging", "docs", "README.md", "CHANGELOG.md", "LICENSE"]
+    documents = ("docs", "README.md", "CHANGELOG.md", "LICENSE")
+    named = [*tree.PACKAGES, "units", "packaging", pages.GENERATOR, *documents]
     return [root / name for name in named if (root / name).exists()]
 
 

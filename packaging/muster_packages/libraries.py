@@ -48,7 +48,8 @@ def build(checkout: Checkout, target: Target) -> Path:
     partial = made.with_suffix(".partial")
     shutil.rmtree(partial, ignore_errors=True)
     partial.mkdir(parents=True)
-    _install(checkout.lock, partial, options)
+    print(f"bundling the libraries of {checkout.lock.name} (once)", flush=True)
+    install(checkout.lock, partial, options)
     _trim_botocore(partial / "botocore")
     _drop_unused(partial)
     if strip:
@@ -59,8 +60,8 @@ def build(checkout: Checkout, target: Target) -> Path:
     return made
 
 
-def _install(lock: Path, target: Path, options: list[str]) -> None:
-    print(f"bundling the libraries of {lock.name} (once)", flush=True)
+def install(lock: Path, target: Path, options: list[str]) -> None:
+    """Install exactly the wheels of a lock into a directory. Raises PackagingError."""
     pip = [sys.executable, "-I", "-m", "pip", "install", "--quiet", "--disable-pip-version-check"]
     done = subprocess.run(  # noqa: S603 (arguments from this file)
         [

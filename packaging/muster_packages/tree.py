@@ -7,7 +7,7 @@ import stat
 from collections.abc import Iterator
 from pathlib import Path
 
-from muster_packages import libraries, notices
+from muster_packages import libraries, notices, pages
 from muster_packages.checkout import Checkout
 from muster_packages.distribution import Distribution, Target
 
@@ -166,8 +166,9 @@ def stage(checkout: Checkout, target: Path, wanted: Target) -> None:
     for path, script in SCRIPTS.items():
         _program(_at(target, path), (checkout.root / "packaging" / script).read_text("utf-8"))
     _units(checkout.root / "units", _at(target, distribution.units), target)
-    _documents(checkout.root, _at(target, DOCUMENTS))
-    _for_shells(checkout.root / "packaging", target, distribution)
+    generated = pages.build(checkout)
+    _documents(checkout.root, generated, _at(target, DOCUMENTS))
+    _for_shells(generated, target, distribution)
     scripts = _at(target, distribution.scripts)
     scripts.mkdir(parents=True)
     for package in ("muster", "muster_api", "muster_common"):
@@ -248,25 +249,25 @@ def _units(source: Path, units: Path, target: Path) -> None:
         shutil.copyfile(source / name, target / "usr/lib" / name)
 
 
-def _for_shells(packaging: Path, target: Path, distribution: Distribution) -> None:
+def _for_shells(generated: Path, target: Path, distribution: Distribution) -> None:
     """Install manual pages, compressed as distributions want them, and completions."""
-    for page in sorted((packaging / "man").iterdir()):
+    for page in sorted((generated / "man").iterdir()):
         place = _at(target, f"{MANUAL}/man{page.suffix[1:]}/{page.name}.gz")
         place.parent.mkdir(parents=True, exist_ok=True)
         place.write_bytes(gzip.compress(page.read_bytes(), mtime=0))
     for name, path in (("muster.bash", BASH_COMPLETION), ("_muster", distribution.zsh)):
         place = _at(target, path)
         place.parent.mkdir(parents=True)
-        shutil.copyfile(packaging / "completions" / name, place)
+        shutil.copyfile(generated / "completions" / name, place)
 
 
-def _documents(root: Path, target: Path) -> None:
+def _documents(root: Path, generated: Path, target: Path) -> None:
     target.mkdir(parents=True)
     for name in ("README.md", "CHANGELOG.md", "LICENSE"):
         if (root / name).exists():
             shutil.copyfile(root / name, target / name)
-    if (root / "docs").is_dir():
-        shutil.copytree(root / "docs", target / "docs")
+    for source in (root, generated):
+        shutil.copytree(source / "docs", target / "docs", dirs_exist_ok=True)
     examples = target / "examples"
     examples.mkdir()
     for pattern in EXAMPLES:

@@ -10,6 +10,7 @@ import pytest
 
 from generated_specs import commands
 from muster_common.messages.message import Severity
+from muster_pages import stubs
 from muster_spec.cib.pcs import scalar
 from muster_spec.plan.validate import validate
 from muster_spec.spec import loader, service_mistakes, vocabulary
@@ -94,7 +95,7 @@ MODULE_INPUTS = set(
 def texts():
     """Yield the manual's prose, which includes the catalogue, and the advice built elsewhere."""
     for page in PAGES:
-        prose = re.sub(r"(?s)```.*?```", "", page.read_text())
+        prose = re.sub(r"(?s)```.*?```", "", stubs.read(page))
         yield from prose.splitlines() if page.stem == "messages" else re.findall("`([^`]+)`", prose)
     for folder in ("client", "daemon"):
         for source in (each.read_text() for each in ROOT.glob(f"{folder}/muster*/**/*.py")):

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from guides import blocks, commands, fill, read_recipe, read_section
+from muster_pages import stubs
 
 ROOT = Path(__file__).parents[2]
 DISCLAIMER = "No test runs"
@@ -50,7 +51,7 @@ def find_recipes(text):
 RECIPES = {
     f"{page.relative_to(ROOT / 'docs')}: {heading}": text
     for page in sorted(ROOT.glob("docs/**/*.md"))
-    for heading, text in find_recipes(page.read_text(encoding="utf-8"))
+    for heading, text in find_recipes(stubs.read(page))
 }
 
 
@@ -75,7 +76,7 @@ def test_commands_come_from_blocks_and_prose_in_order():
 
 
 def test_at_most_five_recipes_are_not_run():
-    pages = (page.read_text(encoding="utf-8") for page in ROOT.glob("docs/**/*.md"))
+    pages = (stubs.read(page) for page in ROOT.glob("docs/**/*.md"))
     assert sum(" ".join(text.split()).count(DISCLAIMER) for text in pages) <= 5
 
 

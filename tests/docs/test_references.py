@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from muster.cli import main as cli
+from muster_pages import stubs
 from muster_pages.commands import actions, verbs
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -46,6 +47,7 @@ OPTIONS = {
 }
 SCHEMA = json.loads((ROOT / "docs/schema/spec-v1.json").read_text(encoding="utf-8"))
 FENCED = re.compile(r"^ *```(\w*)\n(.*?)^ *```$", re.MULTILINE | re.DOTALL)
+read = cache(stubs.read)
 
 
 def prose(text):
@@ -72,7 +74,7 @@ def commands(text):
 
 @cache
 def anchors(path):
-    headings = re.findall(r"^#+ (.+)$", prose(path.read_text(encoding="utf-8")), re.MULTILINE)
+    headings = re.findall(r"^#+ (.+)$", prose(read(path)), re.MULTILINE)
     return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
 
@@ -136,10 +138,12 @@ CHECKS = (broken_links, missing_paths, unknown_commands, unknown_keys)
 
 @pytest.mark.parametrize("check", CHECKS, ids=lambda check: check.__name__)
 def test_the_documentation_has_no(check):
+    """Both as it is published, and as a clone shows it."""
     found = [
         f"{page}: {wrong}"
         for page in PAGES
-        for wrong in check((ROOT / page).read_text(encoding="utf-8"), ROOT / page)
+        for text in {read(ROOT / page), (ROOT / page).read_text(encoding="utf-8")}
+        for wrong in check(text, ROOT / page)
     ]
     assert found == [], "\n".join(found)
 
@@ -149,6 +153,7 @@ def test_the_documentation_has_no(check):
     [
         (broken_links, "[a](nowhere.md)"),
         (broken_links, "[a](README.md#no-such-heading)"),
+        (broken_links, "[a](docs/reference/messages.md#no-such-code)"),
         (missing_paths, "`tests/fake_ec2/`"),
         (missing_paths, "`test_importing.py`"),
         (unknown_commands, "`sudo muster failover`"),

@@ -56,4 +56,4 @@ def test_fixes_for_a_failed_import_match_the_command(why: str) -> None:
 
 def test_literal_braces_are_printed_once() -> None:
     assert any("{{" in message.fix for message in KNOWN.values())
-    assert "{{" not in messages.page()
+    assert "{{" not in messages.entries()

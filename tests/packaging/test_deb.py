@@ -17,11 +17,12 @@ from types import CodeType
 
 import pytest
 
-from muster_packages import deb, libraries, tree
+from muster_packages import deb, libraries, pages, tree
 from muster_packages.checkout import Checkout
 from muster_packages.distribution import debian
 from muster_packages.lock import NOT_BUNDLED
 from muster_packages.unpacked import Unpacked
+from muster_pages import stubs
 
 pytestmark = pytest.mark.system
 
@@ -122,11 +123,20 @@ def test_the_examples_that_the_documents_name_are_installed(
     unpacked: Unpacked, sources: Checkout
 ) -> None:
     folder = unpacked.at(f"{tree.DOCUMENTS}/examples")
-    texts = [page.read_text(encoding="utf-8") for page in (sources.root / "docs").rglob("*.md")]
+    texts = [
+        page.read_text(encoding="utf-8")
+        for page in unpacked.at(tree.DOCUMENTS).glob("docs/**/*.md")
+    ]
     named = {name for text in texts for name in re.findall(r"muster/examples/([\w.-]+)", text)}
     named |= {"node-policy.json"}
     workloads = {path.name for path in (sources.root / "packaging/examples").iterdir()}
     assert named | workloads <= {path.name for path in folder.iterdir()}
+
+
+def test_the_installed_manual_is_complete(unpacked, sources):
+    for page in sources.root.glob("docs/**/*.md"):
+        installed = unpacked.at(tree.DOCUMENTS) / page.relative_to(sources.root)
+        assert installed.read_text(encoding="utf-8") == stubs.read(page)
 
 
 def test_everything_belongs_to_root(unpacked: Unpacked) -> None:
@@ -282,17 +292,19 @@ def test_a_script_imports_the_client_with_the_systems_python(unpacked, tmp_path)
 def test_the_same_sources_give_the_same_package(sources: Checkout, tmp_path: Path) -> None:
     """Whatever the folder they lie in, whenever it is built."""
     snapshot = tmp_path  # nobody edits it while the test runs
-    for entry in (*tree.PACKAGES, "units", "packaging"):
+    entries = (*tree.PACKAGES, "units", "packaging", "docs", pages.GENERATOR)
+    for entry in entries:
         shutil.copytree(sources.root / entry, snapshot / entry, dirs_exist_ok=True)
-    library = libraries.build(sources, debian())
+    cached = (libraries.build(sources, debian()), pages.install_tools(sources))
     built = []
     for name in ("one", "another"):
         root = sources.build / f"reproduced-{name}"
         shutil.rmtree(root, ignore_errors=True)
-        for entry in (*tree.PACKAGES, "units", "packaging"):
+        for entry in entries:
             shutil.copytree(snapshot / entry, root / entry, dirs_exist_ok=True)
         (root / "build").mkdir()
-        (root / "build" / library.name).symlink_to(library)
+        for folder in cached:
+            (root / "build" / folder.name).symlink_to(folder)
         copy = replace(sources, root=root)
         package = deb.build(copy)
         built.append(package.read_bytes())

@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 
 from muster.cli import main as cli
+from muster_packages import pages
 
-PACKAGING = Path(__file__).resolve().parents[2] / "packaging"
-MANUAL = sorted((PACKAGING / "man").iterdir())
+MANUAL = ("fence_muster.8", "fence_muster_watchdog.8", "muster.1", "muster.toml.5", "musterd.8")
 ASK = """
 source "$1"; shift
 COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1))
@@ -18,10 +18,15 @@ printf '%s\\n' "${COMPREPLY[@]}"
 """
 
 
-def completed(folder: Path, *words: str) -> list[str]:
+@pytest.fixture(scope="module")
+def built(sources):
+    return pages.build(sources)
+
+
+def completed(built: Path, folder: Path, *words: str) -> list[str]:
     """Return what bash offers for the last word in a folder."""
     done = subprocess.run(
-        ["bash", "-c", ASK, "bash", str(PACKAGING / "completions/muster.bash"), *words],
+        ["bash", "-c", ASK, "bash", str(built / "completions/muster.bash"), *words],
         cwd=folder,
         capture_output=True,
         text=True,
@@ -51,23 +56,28 @@ def completed(folder: Path, *words: str) -> list[str]:
         (["muster", "timeline", "--s"], ["--svg"]),
     ],
 )
-def test_bash_completes_the_next_word(tmp_path: Path, words: list[str], offered: list[str]) -> None:
+def test_bash_completes_the_next_word(built, tmp_path, words, offered):
     (tmp_path / "node-1.json").touch()
-    assert completed(tmp_path, *words) == offered
+    assert completed(built, tmp_path, *words) == offered
 
 
 @pytest.mark.system
-def test_zsh_understands_its_completion() -> None:
-    file = PACKAGING / "completions" / "_muster"
+def test_zsh_understands_its_completion(built):
+    file = built / "completions" / "_muster"
     done = subprocess.run(["zsh", "-n", file], capture_output=True, check=False, timeout=30)
     assert (done.returncode, done.stderr) == (0, b"")
     text = file.read_text(encoding="utf-8")
     assert all(f"    {verb}:" in text and f"        {verb})" in text for verb in cli.VERBS)
 
 
-@pytest.mark.parametrize("page", MANUAL, ids=lambda page: page.name)
+def test_every_manual_page_is_built(built):
+    assert sorted(page.name for page in (built / "man").iterdir()) == [*MANUAL]
+
+
+@pytest.mark.parametrize("name", MANUAL)
 @pytest.mark.system
-def test_a_manual_page_is_without_fault(page: Path) -> None:
+def test_a_manual_page_is_without_fault(built, name):
+    page = built / "man" / name
     done = subprocess.run(
         ["mandoc", "-T", "lint", "-W", "warning", page], capture_output=True, text=True, timeout=30
     )
@@ -76,9 +86,9 @@ def test_a_manual_page_is_without_fault(page: Path) -> None:
 
 
 @pytest.mark.system
-def test_the_manual_shows_examples_as_they_are_typed() -> None:
+def test_the_manual_shows_examples_as_they_are_typed(built):
     done = subprocess.run(
-        ["mandoc", "-T", "ascii", PACKAGING / "man" / "muster.1"],
+        ["mandoc", "-T", "ascii", built / "man" / "muster.1"],
         capture_output=True,
         text=True,
         check=True,

@@ -1,4 +1,4 @@
-"""Writes all generated pages of the checkout; tests verify that they are up to date."""
+"""Writes the generated files that are committed; tests verify that they are up to date."""
 
 import sys
 

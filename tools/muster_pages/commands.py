@@ -4,11 +4,16 @@ import argparse
 from collections.abc import Iterator
 from importlib import import_module
 
-import shtab
-
 from muster.cli import main as cli
 
-FILES = {"FILE", "DIR"}  # values that the shell completes itself
+# By `nargs`.
+_FORMS: dict[int | str | None, str] = {
+    None: "{0}",
+    argparse.OPTIONAL: "[{0}]",
+    argparse.ZERO_OR_MORE: "[{0} ...]",
+    argparse.ONE_OR_MORE: "{0} [{0} ...]",
+    argparse.PARSER: "{0} ...",
+}
 
 
 def verbs() -> dict[str, argparse.ArgumentParser]:
@@ -35,14 +40,56 @@ def actions(parser: argparse.ArgumentParser) -> Iterator[argparse.Action]:
             yield action
 
 
-def completion(shell: str) -> str:
-    """Return the completion for a shell, `bash` or `zsh`."""
-    muster = argparse.ArgumentParser("muster")
-    muster.add_argument("-V", "--version", action="store_true", help="the version")
-    named = muster.add_subparsers()
-    for name, parser in verbs().items():
-        for action in actions(parser):
-            if action.metavar in FILES:
-                setattr(action, "complete", shtab.FILE)  # noqa: B010 (argparse declares no such)
-        named.add_parser(name, parents=[parser], add_help=False, help=cli.VERBS[name][1])
-    return shtab.complete(muster, shell)
+def steps(parser: argparse.ArgumentParser) -> Iterator[argparse.ArgumentParser]:
+    """Yield the parsers of the subcommands."""
+    for action in parser._actions:
+        if isinstance(action, argparse._SubParsersAction):
+            yield from action.choices.values()
+
+
+def options(parser: argparse.ArgumentParser) -> Iterator[tuple[str, str]]:
+    """Yield how each documented option or argument is typed, and its help."""
+    for action in parser._actions:
+        is_option = not isinstance(action, argparse._HelpAction | argparse._SubParsersAction)
+        if is_option and action.help != argparse.SUPPRESS:
+            flags = ", ".join(_flag(action, flag) for flag in action.option_strings)
+            yield flags or _value(action), (action.help or "") % vars(action)
+
+
+def usage(parser: argparse.ArgumentParser) -> str:
+    """Return the usage in one line.
+
+    argparse's own differs between Python versions, and one commit must give the same package.
+    """
+    if parser.usage:
+        return parser.usage % {"prog": parser.prog}
+    shown = [action for action in parser._actions if action.help != argparse.SUPPRESS]
+    alternatives = {
+        action: group._group_actions
+        for group in parser._mutually_exclusive_groups
+        if all(each.option_strings for each in group._group_actions)
+        for action in group._group_actions
+    }
+    words = []
+    for action in (each for each in shown if each.option_strings):
+        group = [each for each in alternatives.get(action, [action]) if each in shown]
+        typed = " | ".join(_flag(each, each.format_usage()) for each in group)
+        words.append(typed if action.required else f"[{typed}]")
+    arguments = (_values(each) for each in shown if not each.option_strings)
+    return " ".join((parser.prog, *dict.fromkeys(words), *arguments))
+
+
+def _flag(action: argparse.Action, flag: str) -> str:
+    return flag if action.nargs == 0 else f"{flag} {_values(action)}"
+
+
+def _values(action: argparse.Action) -> str:
+    return _FORMS[action.nargs].format(_value(action))
+
+
+def _value(action: argparse.Action) -> str:
+    if action.metavar:
+        return str(action.metavar)
+    if action.choices:
+        return f"{{{','.join(map(str, action.choices))}}}"
+    return action.dest.upper() if action.option_strings else action.dest

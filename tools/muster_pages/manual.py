@@ -2,13 +2,13 @@
 
 import argparse
 import re
+import subprocess
+from importlib.metadata import distribution
 from pathlib import Path
 from textwrap import indent
 
-import pypandoc
-
 from muster_common.fence_options import PARAMETERS
-from muster_pages.commands import groups
+from muster_pages.commands import groups, options, steps, usage
 
 ROOT = Path(__file__).resolve().parents[2]
 DATE = "December 25, 2026"  # of the last change to what the pages say
@@ -53,19 +53,21 @@ def configuration() -> str:
 
 def _page(name: str, section: int, summary: str, body: str) -> str:
     title = {"title": name.upper(), "section": section, "date": DATE, "footer": "muster"}
-    return str(
-        pypandoc.convert_text(
-            f"## NAME\n\n{name} - {summary}\n\n{body}",
-            "man",
-            format="gfm+definition_lists",
-            extra_args=[
-                "--standalone",
-                "--shift-heading-level-by=-1",
-                f"--lua-filter={Path(__file__).with_name('manual.lua')}",
-                *(f"--metadata={key}:{value}" for key, value in title.items()),
-            ],
-        )
-    )
+    # pypandoc itself would prefer a newer pandoc in PATH.
+    pandoc = distribution("pypandoc-binary").locate_file("pypandoc/files/pandoc")
+    here = Path(__file__).parent
+    command = [
+        str(pandoc),
+        "--from=gfm+definition_lists",
+        "--to=man",
+        "--standalone",
+        "--shift-heading-level-by=-1",
+        f"--data-dir={here}",  # instead of the user's templates
+        f"--lua-filter={here / 'manual.lua'}",
+        *(f"--metadata={key}:{value}" for key, value in title.items()),
+    ]
+    text = f"## NAME\n\n{name} - {summary}\n\n{body}"
+    return subprocess.check_output(command, input=text, encoding="utf-8")
 
 
 def _prose(name: str) -> str:
@@ -74,14 +76,12 @@ def _prose(name: str) -> str:
 
 def _described(parser: argparse.ArgumentParser) -> str:
     """Return a verb's usage, what it does, its options, its steps and its examples."""
-    usage = " ".join(parser.format_usage().removeprefix("usage: ").split())
-    parts = [f"`{usage}`", parser.description or ""]
-    for action in parser._actions:  # argparse has no other list of them
-        if isinstance(action, argparse._SubParsersAction):
-            parts += map(_described, action.choices.values())
-        elif not isinstance(action, argparse._HelpAction) and action.help != argparse.SUPPRESS:
-            words = parser._get_formatter()._format_action_invocation(action)
-            parts.append(f"`{words}`\n:   {action.help or ''}")
+    parts = [
+        f"`{usage(parser)}`",
+        parser.description or "",
+        *(f"`{words}`\n:   {explained}" for words, explained in options(parser)),
+        *map(_described, steps(parser)),
+    ]
     # Markdown code blocks need an indent of four and blank lines around them.
     examples = re.compile(r"^(?:  .*(?:\n|$))+", re.MULTILINE)
     parts.append(examples.sub(lambda found: f"\n{indent(found[0], '  ')}\n", parser.epilog or ""))

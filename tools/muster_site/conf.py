@@ -1,10 +1,11 @@
 """Sphinx's configuration for `make docs`.
 
 The pages are plain Markdown that also reads well on GitHub and on a node. What only the site
-needs, such as its navigation, is added here while they are read.
+needs, such as its navigation, is added here while they are read, and so are the generated parts.
 """
 
 import re
+import sys
 import tomllib
 from pathlib import Path
 from typing import Any
@@ -13,6 +14,10 @@ from docutils import nodes  # type: ignore[import-untyped]
 from sphinx.util import logging  # type: ignore[import-not-found]
 
 _ROOT = Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(_ROOT / folder) for folder in ("tools", "common", "client")]
+
+from muster_pages import stubs  # noqa: E402 (needs the path)
+
 _INDEXES = ("docs/index", "docs/reference/index", "contributing/README")
 _MERMAID = _ROOT / "build/site-tools/node_modules/@mermaid-js/tiny/dist/mermaid.tiny.js"
 
@@ -50,7 +55,8 @@ def _adapt_page(_app: Any, name: str, source: list[str]) -> None:
     def unlink_folder(link: re.Match[str]) -> str:
         return link[1] if ((_ROOT / name).parent / link[2]).is_dir() else link[0]
 
-    text = re.sub(r"\[([^\]]+)\]\(([\w./-]+)\)", unlink_folder, source[0])
+    text = stubs.read(_ROOT / f"{name}.md")
+    text = re.sub(r"\[([^\]]+)\]\(([\w./-]+)\)", unlink_folder, text)
     text = text.replace("```mermaid\n", "```{code-block} text\n:class: diagram\n")
     source[0] = text + _build_navigation(text) if name in _INDEXES else text
 

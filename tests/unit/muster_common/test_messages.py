@@ -1,6 +1,6 @@
 """Messages: each has one code, and gets the parameters that its texts mention.
 
-The wording itself is reviewed in docs/reference/messages.md, which `make pages` writes.
+The wording itself is reviewed in build/pages/docs/reference/messages.md, which `make pages` writes.
 """
 
 import ast

@@ -14,8 +14,10 @@ import iam_contract
 from muster_common.aws.imds import Metadata
 from muster_monitor import cloudwatch, health
 from muster_monitor.alerts import senders
+from muster_pages.messages import catalogue
 from source_tree import ROOT
 
+CODES = {message.code for message in catalogue().values()}
 METADATA = {
     "instance-id": "i-1",
     "placement/region": "eu-west-1",
@@ -74,7 +76,7 @@ WATCHED = {
     ("metric", "code"), [(name, code) for name, codes in WATCHED.items() for code in codes.split()]
 )
 def test_warning_raises_its_own_metric_and_leaves_the_cluster_healthy(publish, metric, code):
-    assert f"### {code}\n" in (ROOT / "docs/reference/messages.md").read_text()
+    assert code in CODES
     warned = document(formed()) | {"findings": [{"code": code, "severity": "warning"}]}
     quiet = publish(document(formed()))
     assert publish(warned, document(formed())) == quiet | ({(metric, "web"): 1} if metric else {})
