@@ -203,9 +203,11 @@ class _Stop:
         if self._is_ordinary or not state["ExecStop"]:
             return False
         is_required = is_cut_short and not _has_finished(state) and not self._work.listens
-        if not is_required and not (
-            self._launchers and (self._work.own() or self._suspects(is_cut_short=is_cut_short))
-        ):
+        if self._launchers:
+            may_remain = self._work.own() or self._suspects(is_cut_short=is_cut_short)
+        else:  # it listened on nothing, so it may be the client of a daemon that muster cannot see
+            may_remain = self._before.is_stopped and state["ExecMainCode"] in _BY_SIGNAL
+        if not is_required and not may_remain:
             return False
         has_finished = has_succeeded = False
         has_time = time.monotonic() < self._kill_at

@@ -174,6 +174,16 @@ def test_server_that_an_unknown_launcher_has_started_is_suspected(node):
     assert [node.run("probe"), node.run("stop")] == [ERR_GENERIC] * 2
 
 
+@pytest.mark.parametrize("result", ["success", "exit-code"])
+def test_skipped_stop_command_of_an_unknown_client_runs_without_a_check(node, result):
+    node.set(health="")
+    start_client(node, "vendorctl up", "vendorctl down")
+    node.crash()
+    repeated = []
+    node.repeated_stop = lambda: repeated.append(result) or result
+    assert (node.run("stop"), len(repeated)) == (SUCCESS, 1)
+
+
 def test_container_is_suspected_although_its_engine_is_another_resource(node):
     engine = node.spawn("engine.service")
     node.shown["Requires"] = engine.unit
