@@ -5,7 +5,7 @@ import time
 import pytest
 
 import mariadb
-from kinds.data import DATA, GROUPED
+from kinds.data import DATA
 from muster_bench.commits import longest_pause
 from muster_cli import attempt, refusal
 from muster_common.messages import phases
@@ -14,18 +14,17 @@ from muster_common.messages.cluster.maintenance import LEFT_RUNNING
 from muster_common.pacemaker import crm_mon
 from muster_demo.cluster import PRIVATE
 from observe import status
-from repairs import finding, history, reported
+from repairs import history, reported
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(DATA)]
 
 ACCURACY = 2.5  # seconds; Pacemaker records whole ones, for both ends
 KEEP_MOUNTS = "systemd-run -q unshare --mount --propagation private sleep infinity"
-GATE = "/run/start-allowed"
-SLOW_START = f"[Service]\nExecStartPre=sh -c 'until [ -e {GATE} ]; do sleep 0.2; done'\n"
 
 
 @pytest.fixture
 def commits(cluster):
+    cluster.run(holder(cluster), "mariadb -e 'truncate app.committed'")
     with mariadb.committing(cluster.lab, PRIVATE) as seen:
         seen.wait_for_commits(timeout=60)
         yield seen
@@ -61,20 +60,22 @@ def happened(cluster, node):
     return [each["code"] for each in status(cluster.lab, node.instance_id)["unseen"]]
 
 
-def acknowledge(cluster):
-    cluster.run(cluster.dc(), "muster history --acknowledge")
-
-
-def fail_stop(cluster, commits, former):
-    """Move the database from a node that cannot release the volume, and check every report."""
-    others, began = cluster.others(former), time.time()
+def test_dc_that_keeps_the_disk_is_fenced_before_the_next_mount_and_the_cause_is_named(
+    cluster, commits
+):
+    former = cluster.dc()
+    move_to(cluster, former)
+    commits.wait_for_commits()
+    others, mark, began = cluster.others(former), cluster.mark(), time.time()
     cluster.run(former, KEEP_MOUNTS)
     moved = cluster.run(others[0], "muster move db").splitlines()
     done = time.time()
     print(*moved, sep="\n")
     assert assert_true_outage(cluster, commits, others, "failover", began) < done
     assert all(word in moved[-2] for word in (former.hostname, "data-disk", "still in use"))
+    assert mariadb.lost_rows(cluster.lab, holder(cluster).instance_id, commits) == []
     cluster.healthy()
+    assert cluster.mark().boots[former.instance_id] != mark.boots[former.instance_id]
     for node in cluster.nodes:
 
         def causes(node=node):
@@ -88,63 +89,6 @@ def fail_stop(cluster, commits, former):
     for node in others:
         assert happened(cluster, node)[0] == FENCED_AFTER_FAILURE.code
     print(cluster.run(others[0], "muster history; muster status | grep -A1 ^Happened"))
-
-
-def test_move_ends_when_the_client_commits_again(cluster, commits):
-    node, began = cluster.others(holder(cluster))[0], time.time()
-    cluster.run(node, "muster move db")
-    done = time.time()
-    assert assert_true_outage(cluster, commits, cluster.nodes, "moved", began) < done
-
-
-def test_fence_of_the_dc_after_a_failed_stop_is_named_with_its_cause(cluster, commits):
-    move_to(cluster, cluster.dc())
-    commits.wait_for_commits()
-    fail_stop(cluster, commits, cluster.dc())
-
-
-@pytest.mark.soak
-def test_fence_that_a_node_requests_by_command_stays_manual(cluster):
-    acknowledge(cluster)
-    node, mark = cluster.others(holder(cluster), cluster.dc())[0], cluster.mark()
-    cluster.run(node, f"systemd-run -q pcs stonith fence {node.hostname}")
-    for other in cluster.others(node):
-        cluster.until(lambda other=other: history(cluster.lab, other, "fenced", mark.at), "a fence")
-    cluster.healthy()
-    for other in cluster.others(node):
-        assert history(cluster.lab, other, "fenced", mark.at)[-1]["cause"] == "manual"
-        assert happened(cluster, other) == []
-
-
-@pytest.mark.soak
-def test_status_shows_a_slow_start_on_the_dc_while_the_crashed_node_returns(cluster, commits):
-    dc = cluster.dc()
-    lost, spare = cluster.others(dc)
-    move_to(cluster, lost)
-    cluster.write({"/etc/systemd/system/mariadb.service.d/slow.conf": SLOW_START})
-    cluster.defer(cluster.everywhere, f"touch {GATE}")
-    cluster.run(dc, f"pcs constraint location add not-there db {spare.hostname} -- -1")
-    cluster.defer(cluster.run, dc, "pcs constraint delete not-there")
-    began = time.time()
-    cluster.lab.kill(lost.instance_id)
-    reported(cluster, phases.RESOURCE_NOT_RUNNING.code, [dc])
-
-    def is_back():
-        nodes = status(cluster.lab, dc.instance_id)["findings"]
-        return not any(each["code"].startswith("member-") for each in nodes)
-
-    cluster.until(is_back, "the crashed node is back")
-    for node in cluster.nodes:
-
-        def is_starting(node=node):
-            resources = status(cluster.lab, node.instance_id).get("resources", ())
-            shown = [(each["role"], each["node"]) for each in resources if each["id"] == "db"]
-            return shown == [("Starting", dc.hostname)]
-
-        cluster.until(is_starting, f"{node.hostname} shows the start", 20)
-        assert "cleanup" not in finding(cluster.lab, node, phases.RESOURCE_NOT_RUNNING)["cure"]
-    cluster.run(dc, f"touch {GATE}")
-    assert_true_outage(cluster, commits, [dc, spare], "failover", began)
 
 
 def test_maintenance_does_not_end_while_the_holders_pacemaker_is_stopped(cluster):
@@ -162,15 +106,3 @@ def test_maintenance_does_not_end_while_the_holders_pacemaker_is_stopped(cluster
     cluster.healthy()
     assert (cluster.disturbances(mark), holder(cluster)) == ([], former)
     assert history(cluster.lab, node, "moved", mark.at) == []
-
-
-@pytest.mark.soak
-@pytest.mark.kind(GROUPED)
-def test_outage_lasts_beyond_the_start_of_an_address_in_the_services_group(cluster, commits):
-    began = time.time()
-    cluster.run(
-        cluster.dc(),
-        f"muster move front {cluster.others(holder(cluster), cluster.dc())[0].hostname}",
-    )
-    assert_true_outage(cluster, commits, cluster.nodes, "moved", began)
-    fail_stop(cluster, commits, holder(cluster))

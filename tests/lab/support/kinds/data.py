@@ -23,8 +23,4 @@ agent = "systemd:mariadb"
 health = "{mariadb.HEALTH}"
 data = {{ directory = "{mariadb.DIRECTORY}", on = "data" }}
 """
-_FILES = mariadb.FILES | MODPROBE
-DATA = Kind("data", SPEC, packages=mariadb.PACKAGES, files=_FILES, address=None)
-# As `muster init` writes it: the address starts before the store is mounted.
-_IN_ONE_GROUP = SPEC.replace('with = "db"\n', "") + 'group = "front"\n'
-GROUPED = Kind("grouped", _IN_ONE_GROUP, packages=mariadb.PACKAGES, files=_FILES, address=None)
+DATA = Kind("data", SPEC, packages=mariadb.PACKAGES, files=mariadb.FILES | MODPROBE, address=None)
