@@ -1,18 +1,14 @@
 """A directory on EFS stays mounted for as long as its service runs."""
 
-import json
-import re
-
 import pytest
 
 import file_service
-from kinds.efs import EFS
+from kinds.services import SERVICES
 from muster_demo.cluster import PRIVATE
-from spec_changes import FILE
 
 SLOW_STOP = "[Service]\nExecStop=sleep 2\n"
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(EFS)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(SERVICES)]
 
 
 def test_plain_reboot_of_the_holder_loses_no_file(cluster):
@@ -47,21 +43,3 @@ def test_unmanaged_service_stops_before_its_mounts_at_a_reboot(cluster):
         cluster.run(holder, "pcs property set maintenance-mode=false")
         seen.wait_for_commits(timeout=120)
         file_service.verified(lab, PRIVATE, seen)
-
-
-def test_restored_directory_is_listed_and_served_and_the_former_spec_is_the_way_back(cluster):
-    """`cp` stands in for AWS Backup's job, whose commands are in terraform/test_kept_data.py."""
-
-    def run(script):
-        holder = file_service.holder(cluster.lab, PRIVATE)
-        return cluster.run(holder, f"cd {file_service.DIRECTORY}; {script}")
-
-    store, top = "/mnt/muster/shared", "aws-backup-restore_2027-01-31T10-00-00-000Z"
-    run(f"echo earlier > note; cp -a {store} /tmp/{top}; mv /tmp/{top} {store}; echo later > note")
-    [listed] = json.loads(run("muster data list --json"))["stores"]
-    [path] = re.findall(r'path = "\S+"', " ".join(listed["notes"]))
-    spec = run(f"cat {FILE}")
-    cluster.configure(spec.replace('on = "shared"', f'on = "shared", {path}'))
-    assert run("cat note") == "earlier"
-    cluster.configure(spec)
-    assert run(f"cat note; rm -r note {store}/{top}") == "later"

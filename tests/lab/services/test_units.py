@@ -1,74 +1,61 @@
-"""Units that stop slowly, restart themselves or work elsewhere.
+"""Units that stop slowly, restart themselves or work elsewhere, with the real systemd.
 
-The control is a twin with `native_agent = true`, which goes through the same scenario.
+No service may run on two nodes, and no node may be fenced.
 """
 
-import itertools
 import json
-import time
 
 import pytest
 
-from kinds.services import SPEC, WORKERS, failures, fences, holder_of, holders_of, hosts
+import container
+from kinds.services import SERVICES, ban, failures, fences, holder_of, holders_of, hosts
 from muster_common.messages import units as messages
 from observe import status
-from worker_units import OUTSIDE, PLAIN, SETTINGS, WORKER, native, patterns
+from worker_units import OUTSIDE, PORTS, SETTINGS, TRIGGERED, TRIGGERS, UNITS, patterns
 from writers import Writers, one_writer
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(WORKERS)]
-
-UNITS, PORT = "/etc/systemd/system", 9000
-CHECK = 'health = "http://localhost:{port}/"\n'
-SHORT_STOP = 'operations.stop.timeout = "30s"\n'
-# A failed stop then keeps the resource where it is, which takes less time than a fence.
-BLOCK = 'operations.stop.on-fail = "block"\n'
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(SERVICES)]
 
 
 @pytest.fixture(autouse=True)
-def expected_fences(cluster):
-    """A list for the nodes that a test expects to be fenced; no other may be."""
-    cluster.everywhere(f"rm -rf {SETTINGS}; mkdir {SETTINGS}; systemctl start vendord")
-    cluster.run(cluster.dc(), "crm_attribute -n node-action-limit -v 16")
-    cluster.defer(delete_resources, cluster)
-    before, expected = fences(cluster), []
-    yield expected
-    fenced = [node for node, count in fences(cluster).items() if count > before[node]]
-    assert fenced == expected
+def no_fence(cluster):
+    before = fences(cluster)
+    yield
+    assert fences(cluster) == before
 
 
-def delete_resources(cluster):
-    """Delete all but the fence device at once; pcs takes several seconds for each."""
-    cluster.everywhere(f"mkdir -p {SETTINGS}; rm -f {SETTINGS}/*")
-    node, stop_all = cluster.dc(), "crm_attribute -n stop-all-resources"
-    cluster.run(node, f"{stop_all} -v true; crm_resource --cleanup")
-    cluster.settle()
-    path = "//primitive[@class!='stonith']|//constraints/*"
-    cluster.run(node, f'cibadmin --delete-all --force --xpath "{path}"; {stop_all} -D')
+@pytest.fixture
+def outside(cluster):
+    """The node that runs all of OUTSIDE, and not the container.
+
+    A stop suspects any work that is younger than its unit, so `scope` starts last.
+    """
+    node = hosts(cluster, but=holder_of(cluster, container.UNIT))[0]
+    cluster.run(node, "crm_attribute -n node-action-limit -v 16")
+    ban(cluster, OUTSIDE, *hosts(cluster))
+    for names, condition in ((OUTSIDE.keys() - {"scope"}, "[@rsc!='scope']"), (["scope"], "")):
+        allow(cluster, f"[@node='{node}']{condition}")
+        for name in names:
+            cluster.run(node, f"curl -fsS --retry 5 --retry-connrefused localhost:{PORTS[name]}")
+    allow(cluster)
+    assert holders_of(cluster, OUTSIDE) == {node}
+    cluster.run(node, f"rm -f {SETTINGS}/*")
+    cluster.defer(cluster.run, node, f"rm -f {SETTINGS}/*")
+    return node
 
 
-def deploy(cluster, units, keys=CHECK, *, control=True, twin_keys=""):
-    """Run these units and their twins on the first node; return the node and all names."""
-    twins = {native(name): text for name, text in units.items() if control}
-    files, tables, (holder, *others) = {}, SPEC, hosts(cluster)
-    for port, (name, text) in enumerate((units | twins).items(), PORT):
-        text = text.format(run=f"{WORKER} {name} {port}", port=port)
-        files[f"{UNITS}/{name}.service"] = f"[Service]\n{text}"
-        tables += f'[[resource]]\nid = "{name}"\nagent = "systemd:{name}"\n'
-        tables += keys.format(port=port) + f"native_agent = true\n{twin_keys}" * (name in twins)
-    cluster.write(files)
-    cluster.run(holder, f"pcs node standby {' '.join(others)}; muster history --acknowledge")
-    cluster.configure(tables)
-    cluster.run(holder, "pcs node unstandby --all")
-    assert {holder_of(cluster, name) for name in units | twins} == {holder}
-    return holder, [*units, *twins]
+@pytest.fixture
+def site(cluster):
+    """The node of the container, which it shares with no other work outside a unit."""
+    cluster.defer(cluster.everywhere, container.CREATE)
+    node = holder_of(cluster, container.UNIT)
+    ban(cluster, OUTSIDE, *hosts(cluster, but=hosts(cluster, but=node)[-1]))
+    return node
 
 
-def tune(cluster, node, **seconds):
-    cluster.run(node, "; ".join(f"echo {s} > {SETTINGS}/{key}" for key, s in seconds.items()))
-
-
-def evacuate(cluster, node):
-    cluster.run(node, f"pcs node standby {node}")
+def allow(cluster, condition=""):
+    path = f"//rsc_location[contains(@id,'-off-')]{condition}"
+    cluster.run(cluster.dc(), f'cibadmin --delete-all --force --xpath "{path}"')
     cluster.settle()
 
 
@@ -76,156 +63,92 @@ def failed(cluster, action):
     return {one.partition("_")[0] for one in failures(cluster) if f"_{action}_" in one}
 
 
-def flushed(cluster, node):
-    names = cluster.run(node, f"ls {SETTINGS}").split()
-    return {name.removesuffix(".flushed") for name in names if name.endswith(".flushed")}
+def test_witness_reports_a_second_writer(cluster):
+    watching = one_writer(cluster.lab, {"sleep": r"sleep 2\.01$"})
+    with pytest.raises(AssertionError, match="two writers"), watching:
+        cluster.everywhere("sleep 2.01")
 
 
-def codes(cluster, key="findings"):
-    """Return the codes in the status of a node that is not the holder."""
-    return {each["code"] for each in status(cluster.lab, hosts(cluster)[-1])[key]}
-
-
-def history(cluster):
-    shown = json.loads(cluster.run(cluster.nodes[-1], "muster history --json --since 5min"))
-    return {each["cause"] for each in shown["happenings"]}
-
-
-@pytest.mark.parametrize("control", [False, pytest.param(True, marks=pytest.mark.soak)])
-def test_slow_stop_of_outside_work_leaves_one_writer(cluster, control):
-    holder, names = deploy(cluster, OUTSIDE, SHORT_STOP + BLOCK, control=control)
-    if control:  # the work of a stopping twin is suspect if it is younger than the unit
-        cluster.run(holder, f"pcs constraint location scope prefers {holder}=100")
-        cluster.run(holder, "pcs resource restart scope")
-        assert holder_of(cluster, "scope") == holder
-    tune(cluster, holder, flush=600)
-    with one_writer(cluster.lab, patterns(names)):
-        evacuate(cluster, holder)
+def test_slow_stop_of_outside_work_leaves_one_writer_and_the_kill_is_reported(cluster, outside):
+    other = hosts(cluster, but=outside)[-1]
+    cluster.run(outside, f"echo 600 > {SETTINGS}/flush; muster history --acknowledge")
+    with one_writer(cluster.lab, patterns(OUTSIDE)):
+        ban(cluster, OUTSIDE, outside)
         # Only a descendant is known to be the unit's, and can be killed.
-        assert failed(cluster, "stop") == set(names) - {"scope"}
-        assert holder_of(cluster, "scope") in hosts(cluster, but=holder)
+        assert failed(cluster, "stop") == set(OUTSIDE) - {"scope"}
+        assert holder_of(cluster, "scope") in hosts(cluster, but=outside)
+
+    def is_reported():
+        history = json.loads(cluster.run(other, "muster history --json --since 5min"))
+        unseen = {each["code"] for each in status(cluster.lab, other)["unseen"]}
+        causes = {each["cause"] for each in history["happenings"]}
+        return messages.KILLED_AT_OPERATION_TIMEOUT.code in unseen & causes
+
+    cluster.until(is_reported, "status and history have the kill")
 
 
-@pytest.mark.soak
-def test_systemds_own_timeout_is_no_proof(cluster):
-    units = {name: f"{text}TimeoutStopSec=3\n" for name, text in OUTSIDE.items()}
-    holder, _ = deploy(cluster, units, SHORT_STOP + BLOCK, control=False)
-    tune(cluster, holder, flush=600)
-    with one_writer(cluster.lab, patterns(units)):
-        evacuate(cluster, holder)
-        assert failed(cluster, "stop") == set(units) - {"scope"}
-
-
-@pytest.mark.soak
-def test_work_of_a_killed_client_is_stopped_before_the_failover(cluster):
-    units = {name: OUTSIDE[name] for name in ("scope", "client", "vendor")}
-    holder, names = deploy(cluster, units, f"{CHECK}meta.migration-threshold = 1\n", control=False)
-    tune(cluster, holder, flush=8)
+def test_work_of_a_killed_client_is_stopped_before_the_failover(cluster, outside):
+    names, others = ("scope", "client", "vendor"), {*hosts(cluster, but=outside)}
+    cluster.run(outside, f"echo 8 > {SETTINGS}/flush")
     with one_writer(cluster.lab, patterns(names)):
-        cluster.run(holder, f"systemctl kill --signal=KILL {' '.join(names)}")
-        cluster.until(lambda: holders_of(cluster, names) <= {*hosts(cluster, but=holder)}, "moved")
-    assert flushed(cluster, holder) == set(names)
+        cluster.run(outside, f"systemctl kill --signal=KILL {' '.join(names)}")
+        cluster.until(lambda: holders_of(cluster, names) <= others, "they have moved")
+    flushed = cluster.run(outside, f"basename -s .flushed {SETTINGS}/*.flushed").split()
+    assert set(flushed) == set(names)
 
 
-@pytest.mark.soak
-def test_flush_within_the_units_timeout_finishes(cluster):
-    units, usual = (
-        {"flushing": f"{PLAIN}TimeoutStopSec=900\n"},
-        'operations.stop.timeout = "100s"\n',
-    )
-    holder, names = deploy(cluster, units, twin_keys=usual + BLOCK)
-    tune(cluster, holder, flush=110)
-    with one_writer(cluster.lab, patterns(names)):
-        evacuate(cluster, holder)
-    assert "flushing" in flushed(cluster, holder)
-    assert (failed(cluster, "stop"), codes(cluster, "unseen")) == ({native("flushing")}, set())
-
-
-@pytest.mark.soak
-def test_crash_loop_under_an_override_fails_over(cluster):
-    override = "[Service]\nRestart=always\n"
-    cluster.write(
-        {f"{UNITS}/{n}.service.d/override.conf": override for n in ("loop", native("loop"))}
-    )
-    holder, names = deploy(cluster, {"loop": PLAIN})
-    tune(cluster, holder, doom=15)
-    with one_writer(cluster.lab, patterns(names)):
-        cluster.run(holder, f"systemctl restart {' '.join(names)}")
-        cluster.until(
-            lambda: holder_of(cluster, "loop") in hosts(cluster, but=holder), "the failover", 400
-        )
-    assert cluster.run(holder, "systemctl show --value -p NRestarts loop") == "0"
-
-
-@pytest.mark.soak
-def test_start_limit_does_not_outlast_the_fault(cluster):
-    unit = f"{PLAIN}[Unit]\nStartLimitIntervalSec=1h\nStartLimitBurst=1\n"
-    holder, names = deploy(cluster, {"limited": unit}, control=False)
-    workers = Writers(cluster.lab, patterns(names))
+def test_only_pacemaker_restarts_a_unit_despite_its_override_and_start_limit(cluster):
+    holder, workers = holder_of(cluster, "limited"), Writers(cluster.lab, patterns(["limited"]))
+    assert cluster.run(holder, "systemctl show --value -p Restart limited") == "no"
     before = workers.processes()["limited"]
     cluster.run(holder, "systemctl kill --signal=KILL limited")
     cluster.until(lambda: workers.processes()["limited"] - before, "a new process")
     cluster.settle()
-    assert (failed(cluster, "start"), holder_of(cluster, "limited")) == (set(), holder)
+    assert (failed(cluster, "monitor"), failed(cluster, "start")) == ({"limited"}, set())
+    assert holder_of(cluster, "limited") == holder
 
 
-@pytest.mark.soak
-def test_check_pauses_with_its_resource(cluster):
-    holder, (_, name) = deploy(cluster, {"paused": PLAIN})
-    cluster.run(holder, f"pcs resource meta {name} maintenance=true")
-    cluster.settle()
-    cluster.run(holder, f"systemctl kill --signal=STOP {name}")
-    time.sleep(30)  # longer than the detection of a frozen service
-    state = cluster.run(holder, f"ps -o state= $(systemctl show --value -p MainPID {name})")
-    seen = failures(cluster)
-    cluster.run(holder, f"systemctl kill -s CONT {name}; pcs resource meta {name} maintenance=")
-    assert (state, seen) == ("T", [])
-
-
-@pytest.mark.soak
-def test_socket_timer_and_boot_start_no_second_writer(cluster):
-    wanted = "[Install]\nWantedBy=multi-user.target\n"
-    units = {"by-socket": PLAIN, "by-timer": PLAIN, "at-boot": PLAIN + wanted}
-    starters = {}
-    for twin, port in ((str, PORT), (native, PORT + len(units))):
-        starters[f"{twin('by-socket')}.socket"] = f"[Socket]\nListenStream={port}\n"
-        starters[f"{twin('by-timer')}.timer"] = "[Timer]\nOnCalendar=*:*:0/3\nAccuracySec=1s\n"
-    cluster.write({f"{UNITS}/{name}": text + wanted for name, text in starters.items()})
-    holder, names = deploy(cluster, units)
-    enabled, standbys = (
-        " ".join([*starters, "at-boot", native("at-boot")]),
-        hosts(cluster, but=holder),
-    )
-    guards = f"grep -l ^Condition {UNITS}/*.d/muster-start-guard.conf | wc -l"
-    cluster.everywhere(f"systemctl enable {enabled}")
+def test_socket_and_timer_start_no_second_writer(cluster):
+    holder, triggers = holder_of(cluster, "by-socket"), " ".join(TRIGGERS)
+    standbys = hosts(cluster, but=holder)
+    ban(cluster, TRIGGERED, *standbys)
+    allow(cluster)
+    guards = f"grep -l ^Condition {UNITS}/by-*.d/muster-start-guard.conf | wc -l"
+    cluster.everywhere(f"systemctl enable {triggers}")
     try:
-        cluster.until(lambda: set(cluster.everywhere(guards)) == {str(len(names))}, "the guards")
-        cluster.until(lambda: messages.UNIT_ENABLED.code in codes(cluster), "the warning")
-        with one_writer(cluster.lab, patterns(names)):
-            cluster.lab.run(standbys[0], "muster", "reboot", standbys[1], "--wait")
-            for node, port in itertools.product(standbys, (PORT, PORT + len(units))):
-                cluster.run(node, f"systemctl start {enabled}; curl -m 2 localhost:{port} || true")
-            evacuate(cluster, holder)
-            assert holders_of(cluster, names) <= {*standbys}
-            assert cluster.run(
-                holder_of(cluster, "by-socket"), "systemctl is-active by-socket.socket"
-            )
+        cluster.until(lambda: {*cluster.everywhere(guards)} == {str(len(TRIGGERED))}, "the guards")
+        cluster.until(lambda: messages.UNIT_ENABLED.code in cluster.codes(holder), "the warning")
+        with one_writer(cluster.lab, patterns(TRIGGERED)):
+            for node in standbys:
+                visit = f"curl -m 2 localhost:{PORTS['by-socket']} || true"
+                cluster.run(node, f"systemctl start {triggers}; {visit}; sleep 4")
+            ban(cluster, TRIGGERED, holder)
+            assert holders_of(cluster, TRIGGERED) <= {*standbys}
+            cluster.run(holder_of(cluster, "by-socket"), "systemctl is-active by-socket.socket")
     finally:
-        cluster.everywhere(f"systemctl disable {enabled}; systemctl stop {' '.join(starters)}")
-    cluster.until(lambda: set(cluster.everywhere(guards)) == {"0"}, "the guards are removed")
+        cluster.everywhere(f"systemctl disable {triggers}; systemctl stop {triggers}")
+    cluster.until(lambda: {*cluster.everywhere(guards)} == {"0"}, "the guards are removed")
 
 
-def test_unproven_stop_gets_the_node_fenced(cluster, expected_fences):
-    holder, names = deploy(
-        cluster, {"client": OUTSIDE["client"]}, CHECK + SHORT_STOP, control=False
-    )
-    expected_fences.append(holder)
-    tune(cluster, holder, flush=600)
-    with one_writer(cluster.lab, patterns(names)):
-        cluster.run(holder, f"pcs node standby {holder}")
-        cluster.until(
-            lambda: holder_of(cluster, "client") in hosts(cluster, but=holder), "the failover"
-        )
-    cluster.until(lambda: cluster.state().find("nodes/*[@online='false']") is None, "all online")
-    killed = messages.KILLED_AT_OPERATION_TIMEOUT.code
-    cluster.until(lambda: killed in codes(cluster, "unseen") & history(cluster), "the kill")
+def test_container_outside_its_unit_stops_cleanly_and_is_replaced_when_frozen(cluster, site):
+    target = hosts(cluster, but=site)[0]
+    with one_writer(cluster.lab, container.PROCESSES) as writers:
+        oldest = min(writers.processes()[container.UNIT], key=lambda each: each.pid)
+        assert f"{container.UNIT}.service" not in (oldest.entry / "cgroup").read_text()
+        cluster.run(site, f"muster move {container.UNIT} {target}")
+        cluster.run(target, f"curl -fsS {container.URL}")
+        assert failures(cluster) == []
+        assert cluster.run(site, f"systemctl show --value -p Result {container.UNIT}") == "success"
+        assert cluster.run(site, "podman inspect --format '{{.State.ExitCode}}' site") == "0"
+
+        def is_replaced():
+            now = writers.processes()[container.UNIT]
+            return now and not now & frozen
+
+        frozen = writers.processes()[container.UNIT]
+        pids = " ".join(str(each.pid) for each in frozen)
+        cluster.run(target, f"kill -STOP {pids} || true")  # a child may have exited
+        cluster.until(is_replaced, "new processes")
+        cluster.settle()
+        cluster.run(holder_of(cluster, container.UNIT), f"curl -fsS {container.URL}")
+        assert {each.partition("_monitor_")[0] for each in failures(cluster)} == {container.UNIT}

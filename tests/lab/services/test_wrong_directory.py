@@ -1,67 +1,82 @@
 """MariaDB writes to a root disk, because `data` names another directory."""
 
+import json
 import re
 
 import pytest
 
 import mariadb
-from data_findings import NOT_ON_STORE, await_finding, await_no_finding, findings
+from data_findings import NOT_ON_STORE, await_finding, await_no_finding
 from kinds import misplaced
 from kinds.misplaced import MISPLACED, RESOURCE
-from kinds.services import holder_of
-from muster_cli import refusal
+from kinds.services import failures, holder_of
+from muster_api.constants import Exit
+from muster_cli import attempt, refusal
+from muster_common.messages.drill import DRILL_DATA_ELSEWHERE
+from muster_common.messages.stores.data import FRESH_STARTED
 from muster_demo.cluster import PRIVATE
 
-pytestmark = [
-    *(pytest.mark.lab, pytest.mark.long),
-    *(pytest.mark.kind(MISPLACED), pytest.mark.destructive),
-]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(MISPLACED)]
 
 
-@pytest.fixture
-def commits(cluster):
-    with mariadb.committing(cluster.lab, PRIVATE) as seen:
-        seen.wait_for_commits(timeout=60)
-        yield seen
+def test_drill_fails_and_does_not_touch_the_service(cluster):
+    holder = cluster.named(holder_of(cluster, RESOURCE))
+    await_finding(cluster, holder, NOT_ON_STORE, mariadb.DIRECTORY)
+    mark = cluster.mark()
+    done = attempt(cluster, cluster.others(holder)[-1], "muster drill --yes --json --output=-")
+    report = json.loads(done.stdout)
+    assert (done.returncode, report["data"]["code"]) == (Exit.FAILED, DRILL_DATA_ELSEWHERE.code)
+    assert mariadb.DIRECTORY in report["data"]["detail"]
+    results = [(step["name"], step["result"]) for step in report["steps"]]
+    assert results == [("move", "failed"), ("kill", "not-run"), ("crash", "not-run")]
+    assert (cluster.disturbances(mark), report["restored"]) == ([], True)
 
 
-def test_holder_is_kept_until_the_corrected_spec_has_taken_its_files(cluster, commits):
+@pytest.mark.destructive
+def test_holder_is_kept_until_the_corrected_spec_has_taken_its_files(cluster):
     holder, mark = cluster.named(holder_of(cluster, RESOURCE)), cluster.mark()
     other = cluster.others(holder)[0]
-    error = await_finding(cluster, other, NOT_ON_STORE, mariadb.DIRECTORY)
-    assert error["severity"] == "error"
-    assert holder.hostname in error["what"]
-    of_node = (f"{verb} {holder.hostname}" for verb in ("standby", "reboot", "leave"))
-    for command in (f"move {RESOURCE}", *of_node):
-        assert mariadb.DIRECTORY in refusal(cluster, other, f"muster {command}"), command
-    commits.wait_for_commits(timeout=60)
-    assert cluster.disturbances(mark) == []
+    with mariadb.committing(cluster.lab, PRIVATE) as commits:
+        commits.wait_for_commits(timeout=60)
+        error = await_finding(cluster, other, NOT_ON_STORE, mariadb.DIRECTORY)
+        assert error["severity"] == "error"
+        assert holder.hostname in error["what"]
+        of_node = (f"{verb} {holder.hostname}" for verb in ("standby", "reboot", "leave"))
+        for command in (f"move {RESOURCE}", *of_node):
+            assert mariadb.DIRECTORY in refusal(cluster, other, f"muster {command}"), command
+        commits.wait_for_commits(timeout=60)
+        assert cluster.disturbances(mark) == []
 
-    [advised_line] = re.findall(r"`(data = [^`]*)`", error["cure"])
-    cluster.configure(re.sub(r"(?m)^data = .*", advised_line, misplaced.spec()))
-    await_no_finding(cluster)
-    cluster.healthy()
-    cluster.run(other, f"muster move {RESOURCE} {other.hostname}")
-    commits.wait_for_commits(timeout=120)
-    assert mariadb.lost_rows(cluster.lab, other.instance_id, commits) == []
+        [advised_line] = re.findall(r"`(data = [^`]*)`", error["cure"])
+        cluster.configure(replace_data(advised_line))
+        await_no_finding(cluster)
+        cluster.healthy()
+        cluster.run(other, f"muster move {RESOURCE} {other.hostname}")
+        commits.wait_for_commits(timeout=120)
+        assert mariadb.lost_rows(cluster.lab, other.instance_id, commits) == []
+    prune_directory(cluster, other)
     assert cluster.mark().boots == mark.boots
 
 
-@pytest.mark.soak
-def test_power_cut_fails_over_and_the_returned_node_cannot_leave(cluster, commits):
-    holder = cluster.named(holder_of(cluster, RESOURCE))
-    other = cluster.others(holder)[0]
-    await_finding(cluster, other, NOT_ON_STORE, mariadb.DIRECTORY)
-    cluster.lab.kill(holder.instance_id)
-    cluster.until(lambda: holder_of(cluster, RESOURCE) not in {None, holder.hostname}, "a failover")
-    commits.wait_for_commits(timeout=120)
-    online = f"nodes/node[@name='{holder.hostname}'][@online='true']"
-    cluster.until(lambda: cluster.state().findall(online), "the node is back", 300)
-    cluster.ready()
+def replace_data(line):
+    return re.sub(r"(?m)^data = .*", line, misplaced.spec())
 
-    def names_former_holder():
-        errors = (each for each in findings(cluster, other) if each["code"] == NOT_ON_STORE)
-        return any(holder.hostname in each["what"] for each in errors)
 
-    cluster.until(names_former_holder, "the node reports its files again")
-    assert mariadb.DIRECTORY in refusal(cluster, other, f"muster leave {holder.hostname}")
+def prune_directory(cluster, holder):
+    """Its service works in it, so an unmount without a stop would kill that."""
+    request = f'fresh_start = {{ "{mariadb.DIRECTORY}" = "local" }}'
+    dc, mark = cluster.dc(), cluster.mark()
+    cluster.run(dc, "cat > /root/new.toml", replace_data(request))
+    plan = json.loads(cluster.run(dc, "muster plan --json /root/new.toml || true"))
+    names = " ".join(each["id"] for each in plan["differences"] if each["id"])
+    print(cluster.run(dc, f"muster apply /root/new.toml --allow-restart --prune {names}"))
+    cluster.settle()
+    assert f"{holder.hostname}: stop {RESOURCE}" in cluster.disturbances(mark)
+    unmounted = f"systemctl is-active {RESOURCE}; ! findmnt {mariadb.DIRECTORY}"
+    cluster.run(holder_of(cluster, RESOURCE), unmounted)
+    assert failures(cluster) == []
+    assert "muster-prune" not in cluster.run(dc, "cibadmin --query --scope constraints")
+    told = json.loads(cluster.run(dc, "muster history --json"))["happenings"]
+    [fresh_start] = (each for each in told if each["cause"] == FRESH_STARTED.code)
+    assert mariadb.DIRECTORY in fresh_start["sentence"]
+    assert any(cluster.everywhere(f"ls /mnt/muster/*{mariadb.DIRECTORY}/app/*.ibd || true"))

@@ -1,49 +1,45 @@
-"""Units that behave like awkward real ones, each with a twin under Pacemaker's own class."""
+"""Units that behave like awkward real ones, and their resources."""
 
 from collections.abc import Iterable
 
-WORKER, SETTINGS = "/usr/local/bin/worker", "/run/worker"
-# Files in SETTINGS, named NAME.KEY or KEY, hold seconds: `boot` until it is ready, `delay` for an
-# answer, `flush` for its stop, and `doom` until it exits without having answered.
+WORKER, SETTINGS, UNITS = "/usr/local/bin/worker", "/run/worker", "/etc/systemd/system"
+_WANTED = "[Install]\nWantedBy=multi-user.target\n"
+# The file `flush` in SETTINGS holds the seconds that a worker needs to stop.
 _PROGRAM = f"""#!/usr/bin/python3
 import http.server, os, pathlib, signal, socket, sys, time
 name, port, folder = sys.argv[1], int(sys.argv[2]), pathlib.Path("{SETTINGS}")
 
-def setting(key):
-    files = (folder / f"{{name}}.{{key}}", folder / key)
-    return next((float(file.read_text() or 0) for file in files if file.exists()), 0)
+def flush_seconds():
+    try:
+        return float((folder / "flush").read_text() or 0)
+    except FileNotFoundError:
+        return 0
 
 def stop(*_):
     signal.signal(signal.SIGTERM, signal.SIG_IGN)
     began = time.time()
-    while time.time() < began + setting("flush"):
+    while time.time() < began + flush_seconds():
         time.sleep(0.5)
     (folder / f"{{name}}.flushed").touch()
     os._exit(0)
 
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
-        time.sleep(setting("delay"))
         self.send_response(200)
         self.end_headers()
     def log_message(self, *_):
         pass
 
+folder.mkdir(exist_ok=True)
 signal.signal(signal.SIGTERM, stop)
-if setting("doom"):
-    time.sleep(setting("doom"))
-    sys.exit(1)
-time.sleep(setting("boot"))
 is_activated = "LISTEN_FDS" in os.environ
 server = http.server.ThreadingHTTPServer(("", port), Handler, not is_activated)
 server.handle_error = lambda *_: None
 if is_activated:
     server.socket = socket.socket(fileno=3)
-if "NOTIFY_SOCKET" in os.environ:
-    socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM).sendto(b"READY=1", os.environ["NOTIFY_SOCKET"])
 server.serve_forever()
 """
-FILES = {
+_TOOLS = {
     WORKER: _PROGRAM,
     "/usr/local/bin/halt-worker": """#!/bin/sh
 pkill -f "^/usr/bin/python3 .*worker $1 "
@@ -55,11 +51,11 @@ mkfifo /run/vendord; exec 3<> /run/vendord
 while read -r name port <&3; do {WORKER} "$name" "$port" & done
 """,
     "/usr/local/bin/vendorctl": '#!/bin/sh\necho "$@" > /run/vendord; exec sleep infinity\n',
-    "/etc/systemd/system/vendord.service": "[Service]\nExecStart=/usr/local/bin/vendord\n",
+    f"{UNITS}/vendord.service": f"[Service]\nExecStart=/usr/local/bin/vendord\n{_WANTED}",
 }
 
 # The [Service] sections; {run} is the worker's command line, and {port} its port.
-PLAIN = "ExecStart={run}\n"
+_PLAIN = "ExecStart={run}\n"
 _HALT = "ExecStop=/usr/local/bin/halt-worker %N\n"
 OUTSIDE = {
     # Like podman: the work descends from the unit.
@@ -71,11 +67,43 @@ OUTSIDE = {
     "ExecStart=/usr/bin/systemd-run --scope su - root -c 'setsid -f {run}'\n" + _HALT,
     "vendor": "ExecStart=/usr/local/bin/vendorctl %N {port}\n" + _HALT,
 }
+TRIGGERED = dict.fromkeys(("by-socket", "by-timer", "by-timer-native"), _PLAIN)
+_SERVICES = {
+    **OUTSIDE,
+    **TRIGGERED,
+    "limited": f"{_PLAIN}[Unit]\nStartLimitIntervalSec=1h\nStartLimitBurst=1\n",
+}
+PORTS = {name: port for port, name in enumerate(_SERVICES, 9000)}
+_TIMER = f"[Timer]\nOnCalendar=*:*:0/3\nAccuracySec=1s\n{_WANTED}"
+TRIGGERS = {
+    "by-socket.socket": f"[Socket]\nListenStream={PORTS['by-socket']}\n{_WANTED}",
+    "by-timer.timer": _TIMER,
+    "by-timer-native.timer": _TIMER,
+}
+FILES = {
+    **_TOOLS,
+    **{
+        f"{UNITS}/{name}.service": "[Service]\n"
+        + _SERVICES[name].format(run=f"{WORKER} {name} {port}", port=port)
+        for name, port in PORTS.items()
+    },
+    **{f"{UNITS}/{name}": text for name, text in TRIGGERS.items()},
+    f"{UNITS}/limited.service.d/override.conf": "[Service]\nRestart=always\n",
+}
 
-
-def native(name: str) -> str:
-    """Return the name of a unit's twin."""
-    return f"{name}-native"
+# A failed stop keeps the resource where it is, which takes less time than a fence.
+_OUTSIDE_KEYS = """meta.migration-threshold = 1
+operations.stop = { timeout = "30s", on-fail = "block" }
+"""
+_KEYS = {
+    **dict.fromkeys(OUTSIDE, _OUTSIDE_KEYS),
+    "by-socket": f'health = "http://localhost:{PORTS["by-socket"]}/"\n',
+    "by-timer-native": "native_agent = true\n",
+}
+RESOURCES = "".join(
+    f'[[resource]]\nid = "{name}"\nagent = "systemd:{name}"\n{_KEYS.get(name, "")}'
+    for name in _SERVICES
+)
 
 
 def patterns(names: Iterable[str]) -> dict[str, str]:

@@ -1,14 +1,37 @@
-"""Clusters for systemd units: Debian's own servers, and units that each test brings.
+"""Systemd units of every awkward sort, a container, and a service with its directory on EFS.
 
 The functions here take and return host names, as `writers` does.
 """
 
-import debian_services
+import json
+from dataclasses import replace
+
+import balancer
+import container
+import file_service
 import worker_units
-from clusters import Cluster, Kind
+from clusters import MODPROBE, Cluster, Kind
+from muster_demo.cluster import PRIVATE
 from observe import stops
 
-SPEC = '[cluster]\nname = "services"\nsize = 3\n'
+_FOUNDED = f"""[cluster]
+name = "services"
+size = 3
+
+[[efs]]
+name = "shared"
+
+[[address]]
+private_ip = "{PRIVATE}"
+group = "front"
+with = "files"
+
+[[resource]]
+id = "files"
+agent = "systemd:{file_service.UNIT}"
+health = "http://localhost:{file_service.PORT}/"
+data = {{ directory = "{file_service.DIRECTORY}", on = "shared" }}
+"""
 
 
 def holder_of(cluster, resource):
@@ -39,17 +62,41 @@ def fences(cluster):
     return {n.hostname: stops(lab, n.instance_id).count("StopInstances") for n in cluster.nodes}
 
 
+def ban(cluster, resources, *nodes):
+    """Keep resources off these nodes until the test ends, and wait for Pacemaker."""
+    rules = "".join(
+        f'<rsc_location id="{name}-off-{node}" rsc="{name}" node="{node}" score="-INFINITY"/>'
+        for name in resources
+        for node in nodes
+    )
+    create = "cibadmin --modify --allow-create --scope constraints --xml-pipe"
+    cluster.run(cluster.dc(), create, f"<constraints>{rules}</constraints>")
+    cluster.settle()
+
+
 def _launch(lab):
-    """Take the services over while Debian runs them on every node."""
-    cluster = Cluster(lab, lab.launch(SERVICES.size, **SERVICES.options))
+    created = lab.aws("efs", "create-file-system", "--creation-token=shared")
+    file_system = json.loads(created.stdout)["FileSystemId"]
+    for subnet in balancer.subnets(lab).values():
+        lab.aws(
+            "efs", "create-mount-target", f"--file-system-id={file_system}", f"--subnet-id={subnet}"
+        )
+    spec = f'{_FOUNDED}\n[efs-ids]\nshared = "{file_system}"\n'
+    cluster = Cluster(lab, lab.launch(SERVICES.size, **replace(SERVICES, spec=spec).options))
     lab.wait_boot()
+    cluster.write(container.FILES | worker_units.FILES)
+    cluster.everywhere(container.IMPORT_IMAGE + container.CREATE)
+    cluster.everywhere("systemctl enable --now vendord")
     cluster.healthy()
-    debian_services.set_up(cluster)
-    cluster.configure(SPEC + debian_services.RESOURCES)
-    assert not any(fences(cluster).values())
-    cluster.run(cluster.dc(), "crm_resource --cleanup")
+    cluster.configure(spec + container.RESOURCE + worker_units.RESOURCES)
 
 
-_PACKAGES = ("busybox-static", "mariadb-server", "podman", "redis-server")  # every image has nginx
-SERVICES = Kind("services", SPEC, packages=_PACKAGES, address=None, launch=_launch)
-WORKERS = Kind("workers", SPEC, files=worker_units.FILES, address=None)
+SERVICES = Kind(
+    "services",
+    _FOUNDED,
+    packages=(*file_service.PACKAGES, *container.PACKAGES),
+    files=MODPROBE,
+    boot=file_service.UNPACK,
+    address=None,
+    launch=_launch,
+)
