@@ -5,6 +5,7 @@ import asyncio
 from muster_common.messages.phases import CALLERS_UNLISTED, INSTANCES_TOO_FEW
 from muster_common.messages.spec import NO_CLUSTER_NAME
 from muster_common.model.cloud import InstanceState
+from muster_sim.kills import uuid_of
 from muster_sim.stage import Simulate, play
 from muster_sim.world import SimRegion
 
@@ -159,3 +160,17 @@ async def test_a_member_that_lost_its_tag_is_found_by_its_id_when_fencing_is_pro
     region.nodes[2].kill()
     region.nodes[2].boot()
     assert await formed(region, 3), reasons(region)
+
+
+async def test_new_instances_found_a_cluster_after_an_abandoned_founding(boot: Simulate) -> None:
+    region = boot(3, 2)
+    assert await region.until(lambda: len(region.foundings.decided) == 2, FOUNDING)
+    abandoned = uuid_of(region.nodes[0])
+    for node in region.nodes:
+        node.terminate()
+    successors = [region.launch(2000.0), region.launch(2001.0)]
+    for node in successors:
+        node.boot()
+    assert await formed(region, 2)
+    [founded] = {uuid_of(node) for node in successors}
+    assert abandoned not in {"", founded}
