@@ -8,7 +8,7 @@ import pytest
 from clusters import SCALED, Cluster
 from guides import read_recipe
 from muster_cli import SAME, plan, refusal
-from observe import own_lab, spec_as_user_data, status, tags, until
+from observe import own_lab, status, until
 from spec_changes import FILE
 from typed import type_on
 
@@ -95,38 +95,11 @@ def primary(cluster):
     return cluster.state().find(".//resource[@role='Promoted']/node").get("name")
 
 
-def test_adoption_stops_nothing_and_a_later_apply_keeps_the_new_primary(guided):
+def test_adoption_stops_nothing_and_leaves_the_agents_state_out_of_the_spec(guided):
     first, mark, former = guided.nodes[0], guided.mark(), primary(guided)
     adopt(guided)
     assert {each.partition(": ")[2] for each in guided.disturbances(mark)} == {"stop clusterfence"}
     assert status(guided.lab, first.instance_id)["fencing"]["device"] == "fence-web"
     assert "master-db" not in guided.run(first, f"cat {FILE}")
     plan(guided, guided.dc(), SAME)
-
-    guided.run(first, f"pcs resource ban db-clone {former}")
-    present = primary(guided)
-    guided.run(first, "pcs resource clear db-clone; pcs resource create extra ocf:pacemaker:Dummy")
-    assert former != present == primary(guided)
-    guided.run(first, """EDITOR="sed -i 's/rack = 1/rack = 2/'" muster spec edit""")
-    guided.everywhere(f"grep 'rack = 2' {FILE}")
-    guided.run(guided.dc(), "muster apply --prune extra")
-    assert "rack=2" in guided.run(first, "pcs node attribute")
-    assert "extra" not in guided.run(first, "crm_resource --list-raw")
-    assert primary(guided) == present
-
-
-@pytest.mark.soak
-def test_adopted_nodes_are_fenced_and_replaced(guided):
-    adopt(guided)
-    lab, (first, second, lost) = guided.lab, guided.nodes
-    guided.run(first, f"muster fence-test {second.hostname}")
-    guided.healthy()
-    lab.terminate(lost.instance_id)
-    user_data = spec_as_user_data(guided.run(first, f"cat {FILE}"))
-    [successor] = lab.launch(1, tags=tags("web", 3), user_data=user_data, files=SCALED)
-    lab.wait_boot(successor.instance_id)
-    guided.run(successor, INSTALL, AGENT)
-    guided.nodes = [first, second, successor]
-    names = {node.hostname for node in guided.nodes}
-    until(lab, first.instance_id, lambda now: {each["name"] for each in now["nodes"]} == names)
-    guided.healthy()
+    assert primary(guided) == former

@@ -37,7 +37,8 @@ def test_changes_and_deletions_never_replace_the_configuration(cluster, kind):
     dc = cluster.dc()
     before = count_replacements(cluster.lab, dc.instance_id)
     commands = {
-        # First, because the others restart the main device: see test_new_fence_agent.py.
+        # First: the others restart the main device, and Debian 12's fencer loses the result of
+        # an action while it reads a new agent's metadata.
         "stonith create spare fence_dummy pcmk_host_list=none": 'id="spare"',
         f"resource create one {DUMMY} --group extra": 'id="one"',
         f"resource create two {DUMMY}": 'id="two"',
