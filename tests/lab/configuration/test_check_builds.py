@@ -1,18 +1,18 @@
 """A node can build any spec that `muster check` accepts with pcs; the check is as strict as pcs."""
 
 import json
-import os
 import random
 from collections import Counter
 
 import pytest
 
+from by_commit import seeds
 from muster_common.text.toml_writer import format_lines
 from observe import own_lab
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(2400)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(2400)]
 
-SEEDS = range(int(os.environ.get("MUSTER_CHECK_SEEDS", "30")))
+OUTCOMES = {"valid", "pcs", "rules"}  # the last two say who refuses a spec
 SPEC_FILE = "/etc/muster/muster.toml"
 # The helper's `build`, without the guard that asks for a decided cluster.
 BUILD = """
@@ -107,6 +107,14 @@ def generated(seed):
     return {name: table for name, table in tables.items() if table}
 
 
+def trials(outcomes):
+    """Yield the commit's seeds, and fixed ones until each outcome has occurred."""
+    yield from seeds(2)
+    for seed in range(30):
+        if outcomes.keys() != OUTCOMES:
+            yield seed
+
+
 def check_without_own_agents(lab, node):
     """A workstation with pcs has muster from pip, which installs no agents."""
     lab.run(node, "rm", "/usr/sbin/fence_muster", "/usr/lib/ocf/resource.d/muster/awsaddress")
@@ -130,7 +138,7 @@ def test_check_and_build_agree():
         lab.run(node, "systemctl", "mask", "--now", "musterd.service")
         lab.run(node, "mkdir", "-p", "/var/lib/muster-helper")
         unprivileged = ("setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups")
-        for seed in SEEDS:
+        for seed in trials(outcomes):
             text = "\n".join(format_lines(generated(seed)))
             command = ("muster", "check", "--build", "--json", "-")
             checked = lab.run(node, *unprivileged, *command, stdin=text, check=False)
@@ -147,4 +155,4 @@ def test_check_and_build_agree():
                 assert built.returncode == 0 or built.stderr.startswith("refused: "), told
         check_without_own_agents(lab, node)
     print(dict(outcomes))
-    assert outcomes.keys() == {"valid", "pcs", "rules"}
+    assert outcomes.keys() == OUTCOMES

@@ -2,11 +2,13 @@
 
 import pytest
 
+from by_commit import choose
 from kinds.web import PAIR, TRIO
 from observe import count_replacements
 
 pytestmark = [pytest.mark.lab, pytest.mark.long]
 
+KINDS = choose((TRIO, PAIR), 1)  # they have the pcs of Debian 12 and 13
 DUMMY = "ocf:pacemaker:Dummy"
 BLOCKED = f"pcs resource create stuck {DUMMY} op_sleep=4 op stop timeout=2s on-fail=block"
 # The helper's runner, with another writer between its read and its write.
@@ -30,7 +32,7 @@ for line in sys.argv[1:]:
 
 
 @pytest.mark.parametrize(
-    "kind", [pytest.param(each.name, marks=pytest.mark.kind(each)) for each in (TRIO, PAIR)]
+    "kind", [pytest.param(each.name, marks=pytest.mark.kind(each)) for each in KINDS]
 )
 def test_changes_and_deletions_never_replace_the_configuration(cluster, kind):
     assert cluster.kind.name == kind

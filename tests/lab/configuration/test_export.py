@@ -12,6 +12,7 @@ from xml.etree.ElementTree import Element, SubElement, tostring
 
 import pytest
 
+from by_commit import choose
 from generated_specs import PARAMETERS, REGION, commands, problems
 from muster_common.corosync import corosync_conf
 from muster_helper.cluster import agent_operations, cib
@@ -20,7 +21,7 @@ from muster_spec.plan.export import exported
 from muster_spec.tables.live import Live
 from observe import own_lab
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(1200)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
 
 ON_NODE = (CHECKOUT / "tests/stacks/on_node.py").read_text(encoding="utf-8")
 NODES = {f"ip-10-0-0-{n}": f"10.0.0.{n}" for n in (11, 12, 13)}
@@ -110,7 +111,7 @@ def generated(seed: int) -> Iterator[list[str]]:
         yield shlex.split(line.format(one=one, other=other, node=node, score=score))
 
 
-@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.parametrize("seed", choose(range(4), 1))
 def test_the_export_and_its_reported_commands_give_the_same_decisions(tools, seed) -> None:
     original = tools.built(generated(seed))
     agents = (lambda agent: tools.described(agent)[1], lambda agent: tools.described(agent)[0])

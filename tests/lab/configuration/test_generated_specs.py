@@ -13,9 +13,10 @@ from typing import cast
 from xml.etree.ElementTree import Element, SubElement, tostring
 
 import pytest
-from hypothesis import HealthCheck, Phase, assume, given, settings
+from hypothesis import HealthCheck, Phase, assume, given, seed, settings
 from hypothesis import strategies as st
 
+from by_commit import seeds
 from generated_specs import (
     BY_HAND,
     SUBNET,
@@ -41,14 +42,15 @@ from muster_spec.tables import live
 from muster_spec.tables.constraints import relations
 from observe import own_lab
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(2400)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(2400)]
 
 ON_NODE = (CHECKOUT / "tests/stacks/on_node.py").read_text(encoding="utf-8")
 # The others name resources that a spec may not have.
 TYPED = [each for each in BY_HAND if not each.startswith("constraint")]
+SEEDS = list(seeds(2))  # the first one seeds Hypothesis, whose first example is the simplest
 few = settings(
     phases=(Phase.generate,),  # shrinking would run pcs for minutes
-    max_examples=6,
+    max_examples=len(SEEDS),
     deadline=None,
     database=None,
     suppress_health_check=list(HealthCheck),
@@ -118,6 +120,7 @@ def said_by(table: Mapping[str, object], prefix: str = "") -> Iterator[tuple[str
             yield f"{prefix}{key}", repr(value)
 
 
+@seed(SEEDS[0])
 @few
 @given(specs())
 def test_export_returns_the_founding_spec(pcs: Pcs, spec: Spec) -> None:
@@ -148,6 +151,7 @@ def without_operations(root: Element) -> dict[Place, str]:
     }
 
 
+@seed(SEEDS[0])
 @few
 @given(specs(), specs(), st.sampled_from(TYPED))
 def test_plan_contains_only_the_changes_of_the_spec(

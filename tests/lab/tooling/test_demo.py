@@ -1,7 +1,6 @@
-"""`make demo`, run as a script would run it, with nodes of each release of Debian."""
+"""`make demo`, run as a script would run it, with the release of Debian that SUITE= selects."""
 
 import json
-import os
 import re
 import subprocess
 from base64 import b64encode
@@ -12,7 +11,6 @@ from urllib.request import Request, urlopen
 import pytest
 
 from muster_demo.cluster import PRIVATE
-from muster_lab import recipe
 from muster_lab.client import Lab
 from observe import lab_name, until
 
@@ -31,18 +29,9 @@ def lab() -> Iterator[Lab]:
     made.down()
 
 
-SOAK = [pytest.mark.long, pytest.mark.soak]
-# Each release needs its own image, so CI runs only the one that SUITE= selects.
-RELEASES = [
-    pytest.param(name, marks=() if name == recipe.suite().name else SOAK) for name in recipe.SUITES
-]
-
-
-@pytest.mark.parametrize("suite", RELEASES)
-def test_the_demo_founds_kills_and_recovers(suite: str, lab: Lab) -> None:
+def test_the_demo_founds_kills_and_recovers(lab: Lab) -> None:
     ran = subprocess.run(
         [DEMO, "--name", lab.layout.name],
-        env={**os.environ, "MUSTER_SUITE": suite},
         stdin=subprocess.DEVNULL,
         capture_output=True,
         text=True,

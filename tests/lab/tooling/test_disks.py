@@ -2,9 +2,11 @@
 
 import json
 import os
+from operator import attrgetter
 
 import pytest
 
+from by_commit import choose
 from fake_ec2.ports import MachineError
 from muster_lab.client import Lab
 from muster_lab.disks import DATA_DIRECTORY
@@ -50,6 +52,17 @@ def clean_reboot(lab):
     lab.run(NODE, "systemctl", "reboot", check=False)
 
 
+# Each way to restart -> the disks that lose unsynced data.
+LOSING = {
+    power_cycle: DISKS,
+    fence: DISKS,
+    reset: DISKS,
+    forced_reboot: DISKS[:2],
+    clean_reboot: (),
+}
+NAME = attrgetter("__name__")
+
+
 def write_in_background(lab, path, count=1):
     """Start synchronous writes in a unit; return a function that tells whether they have ended."""
     done = lab.witness(NODE) / "written"
@@ -76,17 +89,9 @@ class TestRealDisks:
             lab.sync()
             yield lab
 
-    @pytest.mark.parametrize(
-        ("restart", "losing"),
-        [
-            (power_cycle, DISKS),
-            (fence, DISKS),
-            (reset, DISKS),
-            (forced_reboot, DISKS[:2]),
-            (clean_reboot, ()),
-        ],
-    )
-    def test_power_cut_loses_only_unsynced_data(self, lab, restart, losing):
+    @pytest.mark.parametrize("restart", choose(LOSING, 2, NAME))
+    def test_power_cut_loses_only_unsynced_data(self, lab, restart):
+        losing = LOSING[restart]
         wanted = {path: "" if path in losing else "data" for path in DISKS}
         for attempt in range(ATTEMPTS if losing else 1):
             name, previous = f"{restart.__name__}{attempt}", lab.node(NODE).leader
@@ -110,7 +115,7 @@ class TestRealDisks:
         lab.repair_disks()
         wait_until(lab, is_written, "the write ends", 30)
 
-    @pytest.mark.parametrize("restart", [fence, reset])
+    @pytest.mark.parametrize("restart", choose([fence, reset], 1, NAME))
     def test_node_with_stalled_disks_can_lose_power(self, lab, restart):
         previous = lab.node(NODE).leader
         run(lab, "echo 600 > /dev/watchdog")
@@ -219,7 +224,7 @@ class TestRealDisks:
         assert run(lab, "systemd-run --quiet --pipe cat /proc/loadavg").startswith("0.00 0.00")
 
 
-@pytest.mark.parametrize("suite", ["bookworm", "trixie"])
+@pytest.mark.parametrize("suite", choose(["bookworm", "trixie"], 1))
 def test_memory_limits_are_enforced(suite):
     lab = Lab(lab_name("memory"), suite)  # not `own_lab`, where an OOM kill fails the test
     try:

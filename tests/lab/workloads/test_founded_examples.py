@@ -29,7 +29,7 @@ from muster_spec.tables.resource_ids import address_resources, promotable
 from observe import PATIENCE, ids, own_lab, said, wait_for, wait_until
 from pcs_guides import GUIDES
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(1500)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
 
 INSTALL = ("install", "-o", "root", "-g", "musterd", "-m", "0640", "/dev/stdin")
 # The kernel here has no NFS server, DRBD, DLM or GFS2.
@@ -162,7 +162,7 @@ def prepared(lab: Lab, name: str) -> Workload:
     return Workload(name, lab, text, load(Tags(), filled.with_name("none.toml"), filled).spec)
 
 
-@pytest.fixture(params=by_commit.choose(GUIDES, 2))
+@pytest.fixture(params=by_commit.choose(GUIDES, 1))
 def workload(request: pytest.FixtureRequest) -> Iterator[Workload]:
     """The healthy cluster of one example."""
     with own_lab("examples") as lab:
