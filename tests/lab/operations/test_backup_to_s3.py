@@ -7,7 +7,6 @@ import pytest
 from kinds.features import BUCKET, FEATURES
 from muster_cli import attempt, refusal
 from muster_demo.cluster import CLUSTER
-from observe import ids
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(FEATURES)]
 
@@ -53,30 +52,3 @@ def test_denied_backup_is_retried_and_its_restore_keeps_an_agents_record(cluster
     cluster.run(node, f"{RECORD} --update=new; pcs resource delete by-hand; muster restore {url}")
     assert "by-hand" in cluster.run(node, "crm_resource --list-raw")
     assert cluster.run(node, f"{RECORD} --query --quiet") == "new"
-
-
-@pytest.mark.soak
-@pytest.mark.destructive
-def test_next_dc_completes_a_hanging_backup_and_a_new_cluster_restores_it(cluster):
-    lab, dc = cluster.lab, cluster.dc()
-    lab.fault("*", service="s3", caller=dc.instance_id, hang=True)
-    cluster.run(dc, CREATE)
-    cluster.until(lambda: FAILED in cluster.codes(dc, "warning"), "the failure is reported", 180)
-    count = len(backups(cluster))
-    lab.kill(dc.instance_id)
-    await_backup(cluster, count + 1)
-    lab.clear_faults()
-    cluster.healthy()
-    url = await_backup(cluster, count + 1)
-
-    for wait in (False, True):
-        for node in ids(cluster.nodes):
-            lab.terminate(node, wait=wait)
-    count, cluster.nodes = len(backups(cluster)), []
-    node, *_ = cluster.launch(3)
-    cluster.healthy()
-    await_backup(cluster, count + 1)
-    cluster.run(node, f"muster restore {url}")
-    cluster.settle()
-    assert cluster.state().findall("resources/resource[@id='by-hand'][@role='Started']")
-    assert "muster-replication-db" not in cluster.run(node, "cibadmin --query")

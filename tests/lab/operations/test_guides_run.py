@@ -18,9 +18,9 @@ from guides import blocks, commands, page
 from muster_lab.client import CHECKOUT, Lab
 from muster_lab.image import newest_package
 from muster_lab.recipe import suite
-from observe import bring, ids, own_lab, status, until, wait_for
+from observe import bring, ids, own_lab, said, status, until, wait_for
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(2400)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(2400)]
 
 # tests/lab/life runs those of scripting.md.
 PAGES = (
@@ -53,25 +53,45 @@ ELSEWHERE = {
         ),
         "operations/test_backup_to_s3.py",
     ),
-    "sudo sh -c '(echo pacemaker": "security/test_root_distrust.py, on every member",
     **dict.fromkeys(OF_POSTGRESQL, "postgresql/test_break_in.py"),
     **dict.fromkeys(("muster data ", "muster logs --cluster"), "terraform/test_tutorial.py"),
     **dict.fromkeys(OF_EFS, "terraform/test_kept_data.py"),
     **dict.fromkeys((*OF_UPGRADE, "curl --fail --output ~/"), "terraform/test_upgrade_guide.py"),
     "sudo muster token rotate": "operations/test_token_rotation.py",
-    "sudo muster join --cluster web": "founding/test_user_data.py, with join.yaml",
+    "sudo muster join --cluster web": "operations/test_recovery.py",
 }
 # Steps 3 to 5 of aws-cli.md, which the fixture runs.
 SETUP = [
     each for each in blocks("reference/aws-cli", "sh") if re.search("^aws ", each, re.MULTILINE)
 ]
+ON_EVERY_MEMBER = "sudo sh -c '(echo pacemaker"
 # Exit codes besides 0 that are an answer.
 ALSO = {
     "muster doctor": {1},  # it found something
     "journalctl MUSTER_KIND=finding": {1},  # nothing went wrong
 }
-PROGRAM = "/usr/local/sbin/patch"  # the guide runs it before a reboot
-REBOOTED = 600.0  # seconds for all nodes, one after another
+# An update for `--patch`, whose script would start a service.
+REPOSITORY = r"""
+mkdir -p /srv/updates /root/probe/DEBIAN && cd /srv/updates
+printf '[Service]\nType=oneshot\nExecStart=touch /root/started\n' \
+    > /etc/systemd/system/probe.service
+for version in 1 2; do
+    printf 'Package: probe\nVersion: %s\nArchitecture: all\nMaintainer: lab\nDescription: probe\n' \
+        $version > /root/probe/DEBIAN/control
+    dpkg-deb --build /root/probe probe.deb
+    [ $version = 2 ] || dpkg --install probe.deb
+    printf '#!/bin/sh\nsystemctl restart probe.service\n' > /root/probe/DEBIAN/postinst
+    chmod 755 /root/probe/DEBIAN/postinst
+done
+{
+    cat /root/probe/DEBIAN/control
+    echo "Filename: ./probe.deb"
+    echo "Size: $(wc -c < probe.deb)"
+    echo "SHA256: $(sha256sum < probe.deb | cut -d' ' -f1)"
+} > Packages
+rm -f /etc/apt/sources.list.d/*
+echo 'deb [trusted=yes] file:/srv/updates ./' > /etc/apt/sources.list
+"""
 SECONDS = 5  # for a command that follows what happens; `timeout` then ends it with 124
 # What a node of the lab has not: root needs no sudo there, and there is one network to log in to.
 ON_A_NODE = """
@@ -95,14 +115,17 @@ BASTION = "cd /tmp\nIMAGE=ami-00000000000000001\nCLIENTS=10.0.0.0/8\n" + "".join
 def planned() -> list[str]:
     """The commands of planned work that leave the members as they are.
 
-    The others stand below them in the table, and are run by test_drill.py and in membership/.
+    One node is patched instead of all, and that stands for its plain reboot: tests/lab/life has the
+    rolling reboot. `make chaos` stops and starts the cluster.
     """
     table = (
         page("reference/operations")
         .partition("## Planned work")[2]
         .partition("| measure a move")[0]
     )
-    return re.findall(r"`((?:sudo|muster) [^`]*)`", table)
+    found = re.findall(r"`((?:sudo )?muster [^`]*)`", table)
+    found.remove("sudo muster reboot NODE")
+    return [each.replace("reboot --all", "reboot NODE") for each in found]
 
 
 @dataclass
@@ -177,23 +200,22 @@ def test_quick_starts_user_data_forms_the_cluster(web: QuickStart) -> None:
 
 
 def do_planned_work(web: QuickStart) -> None:
-    lab, nodes = web.lab, web.nodes
-    for node in nodes:
-        lab.run(node, "sh", "-euc", f"cat > {PROGRAM}; chmod 755 {PROGRAM}", stdin="#!/bin/sh\n")
+    lab, nodes, last = web.lab, web.nodes, web.nodes[-1]
+    lab.run(last, "sh", "-euc", REPOSITORY)
     assert len(planned()) >= 5
     lab.sync()
     for command in planned():
-        before = {node: lab.node(node).leader for node in nodes}
+        before = {last: lab.node(last).leader}
         web.run(command, nodes[0])
         assert web.wrong == []
         if "muster reboot" in command:
-            rebooted = nodes if "--all" in command else nodes[-1:]
-            until_rebooted(lab, {node: before[node] for node in rebooted}, REBOOTED)
+            until_rebooted(lab, before)
             until(lab, nodes[0], lambda now: not now["findings"])
-        if "stop --all" not in command:  # the next one is its counterpart
-            wait_for(lab, "healthy", nodes[:2])
+        wait_for(lab, "healthy", nodes[:2])
     lab.wait_boot()
     wait_for(lab, "healthy", nodes)
+    assert said(lab, last, "dpkg-query", "--show", "--showformat=${Version}", "probe") == "2"
+    assert said(lab, last, "find", "/root", "-name", "started") == ""
 
 
 def test_commands_of_the_guides_succeed(web: QuickStart) -> None:
@@ -216,7 +238,10 @@ def test_commands_of_the_guides_succeed(web: QuickStart) -> None:
     for name, command in typed:
         known = [words for words in ELSEWHERE if command.startswith(words)]
         skipped.update(known)
-        if not known:
+        if command.startswith(ON_EVERY_MEMBER):
+            for node in web.nodes:
+                web.run(command, node)
+        elif not known:
             print(f"--- {name}.md")
             # The one thing that is asked of the node that was fenced.
             web.run(command, web.nodes[-1] if " -b -1 " in command else first)

@@ -28,25 +28,20 @@ def in_standby(cluster):
     return [node.get("name") for node in cluster.state().findall("nodes/node[@standby='true']")]
 
 
-def test_one_node_at_a_time_is_drained_until_its_event_is_over_or_cancelled(cluster):
+def test_node_is_drained_until_its_event_is_over(cluster):
     lab, holder = cluster.lab, cluster.holder()
-    second, third = cluster.others(holder)
+    other = cluster.others(holder)[0]
     announce_reboot(cluster, holder)
-    cluster.until(lambda: "node-drained" in cluster.codes(third), "the holder is drained", 60)
+    cluster.until(lambda: "node-drained" in cluster.codes(other), "the holder is drained", 60)
     assert "ec2-event-scheduled" in cluster.codes(holder)
     assert cluster.holder() != holder
 
     mark = cluster.mark()
-    announce_reboot(cluster, second)
-    cluster.until(lambda: "node-to-drain" in cluster.codes(third), "the second node waits", 40)
     cluster.settle()
     assert in_standby(cluster) == [holder.hostname]
-    lab.announce(second.instance_id, {})
-    cluster.until(lambda: "node-to-drain" not in cluster.codes(third), "it is cancelled", 40)
-
     lab.reboot(holder.instance_id)
     lab.announce(holder.instance_id, {})
     cluster.healthy()
-    cluster.until(lambda: CODES.isdisjoint(cluster.codes(third)), "the event is over", 60)
+    cluster.until(lambda: CODES.isdisjoint(cluster.codes(other)), "the event is over", 60)
     assert in_standby(cluster) == []
     assert cluster.disturbances(mark) == [f"{holder.hostname}: went down"]

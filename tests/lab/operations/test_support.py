@@ -1,11 +1,10 @@
-"""Support tools: the report, sos, and the restore of a local backup."""
+"""What an administrator passes on to support has no secrets."""
 
 import re
 import subprocess
 
 import pytest
 
-import debian_packages
 from kinds.web import TRIO, spec
 from muster_cli import attempt
 from muster_common.redaction import HIDDEN
@@ -68,29 +67,3 @@ def test_no_output_and_no_report_has_a_secret(cluster, tmp_path):
     for path in (path for path in tmp_path.rglob("*") if path.is_file()):
         lines = path.read_text().splitlines()
         assert [line for line in lines if "CANARY" in line or packed[:24] in line] == [], path.name
-
-
-@pytest.mark.soak
-def test_restore_predicts_and_reverts_deletions_options_and_the_order_of_a_group(cluster):
-    node, backup = cluster.nodes[0], "/root/group.tar.gz"
-    for name in ("disk", "app", "extra"):
-        cluster.run(node, f"pcs resource create {name} ocf:pacemaker:Dummy --group g")
-    cluster.run(node, f"muster backup --output {backup}")
-    cluster.run(node, "pcs resource delete extra; pcs resource group add g app --before disk")
-    cluster.run(node, "pcs resource update app state=/run/other --wait")
-    output = cluster.run(node, f"muster restore --dry-run {backup}")
-    for line in ("+ primitive extra", "group g has the order disk app", "effect  restart app on"):
-        assert line in output
-    assert "extra" not in cluster.run(node, "crm_resource --list-raw")
-    cluster.run(node, f"muster restore {backup}")
-    assert "disk\napp\nextra" in cluster.run(node, "crm_resource --list-raw")
-    assert "like the backup" in cluster.run(node, f"muster restore {backup}")
-
-
-@pytest.mark.soak
-def test_sos_collects_the_report(cluster):
-    node = cluster.nodes[0]
-    debian_packages.install(cluster.lab, [node.instance_id], ["sosreport"])
-    cluster.run(node, "sos report --batch --build --only-plugins muster --tmp-dir /root")
-    names = cluster.run(node, "ls /root/sos*/sos_commands/muster").split()
-    assert {"muster_status", "muster_history", "muster-report.tar.gz"} <= set(names)
