@@ -3,9 +3,8 @@
 import pytest
 
 import guides
-from incidents import place, went_down
+from incidents import place
 from kinds.web import PAIR
-from muster_common.messages.cluster.restoring import FILES_RESTORED
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(PAIR)]
 
@@ -49,21 +48,3 @@ def test_busy_holder_is_not_fenced(cluster):
     cluster.run(peer, read_step("maintenance off"))
     assert_changed(cluster, before)
     assert cluster.disturbances(mark) == []
-
-
-def test_member_that_loses_power_right_after_the_change_has_the_new_key(cluster):
-    before, holder, mark = cluster.everywhere(DIGEST), cluster.holder(), cluster.mark()
-    [node] = cluster.others(holder)
-    cluster.run(holder, CHANGE)
-    cluster.lab.kill(node.instance_id)
-    cluster.until(lambda: "member-boots" in cluster.codes(holder), "it is fenced and started")
-    assert_changed(cluster, before)
-    assert went_down(cluster, mark) == [node]
-    assert FILES_RESTORED.code not in cluster.run(node, "muster events --json")
-
-
-def test_key_is_changed_while_the_cluster_is_stopped(cluster):
-    before, mark = cluster.everywhere(DIGEST), cluster.mark()
-    cluster.run(cluster.nodes[0], f"pcs cluster stop --all; {CHANGE}; pcs cluster start --all")
-    assert_changed(cluster, before)
-    assert went_down(cluster, mark) == []

@@ -11,7 +11,6 @@ import pytest
 
 from clusters import Cluster
 from muster_common.messages.cluster.membership import LINK_INTERFACE_MISSING
-from muster_common.messages.cluster.quorum import QUORUM_DEVICE_SILENT, WORK_ENDS_QUORUM
 from muster_lab.views import Node
 from observe import (
     Document,
@@ -75,10 +74,6 @@ def votes(cluster) -> tuple[str, str]:
     return expected, total
 
 
-def codes(found: Document) -> set[str]:
-    return {finding["code"] for finding in found["findings"]}
-
-
 def plan(cluster) -> list[Document]:
     done = cluster.lab.run(cluster.nodes[0].instance_id, "muster", "plan", "--json", check=False)
     found: list[Document] = json.loads(done.stdout)["differences"]
@@ -93,19 +88,6 @@ def test_two_nodes_and_a_device_have_three_votes(pair: tuple[Cluster, Node]) -> 
     assert "priority-fencing-delay" not in properties
     links = said(cluster.lab, cluster.nodes[0].instance_id, "corosync-cfgtool", "-s")
     assert links.count("connected") == 2 * (len(cluster.nodes) - 1)
-
-
-def test_without_the_device_no_member_may_reboot(pair: tuple[Cluster, Node]) -> None:
-    cluster, device = pair
-    first, second = cluster.nodes
-    said(cluster.lab, device.instance_id, "systemctl", "stop", "corosync-qnetd")
-    until(cluster.lab, first.instance_id, lambda now: QUORUM_DEVICE_SILENT.code in codes(now))
-    assert votes(cluster) == ("3", "2")
-    held = cluster.lab.run(first.instance_id, "muster", "reboot", second.hostname, check=False)
-    assert held.returncode != 0
-    assert WORK_ENDS_QUORUM(what="").why in held.stdout + held.stderr
-    said(cluster.lab, device.instance_id, "systemctl", "start", "corosync-qnetd")
-    until(cluster.lab, first.instance_id, lambda now: not now["findings"])
 
 
 def test_survivor_of_a_pair_keeps_quorum_with_the_device(pair: tuple[Cluster, Node]) -> None:

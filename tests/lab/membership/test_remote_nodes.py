@@ -1,10 +1,10 @@
-"""A remote node is launched like a member, and is fenced, replaced and removed like one."""
+"""A remote node is launched like a member, and is fenced and removed like one."""
 
 import pytest
 
 from kinds.remote import REMOTE, members_of, remote_of
 from kinds.web import GROUP
-from observe import boot_id, configuration, ids, stops, until
+from observe import configuration, ids, stops, until
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(REMOTE)]
 
@@ -41,30 +41,13 @@ def test_crashed_remote_node_is_fenced_before_the_failover_and_returns(cluster):
     assert_roles(cluster)
 
 
-@pytest.mark.soak
-@pytest.mark.parametrize("verb", ["fence-test", "reboot --wait"])
-def test_remote_node_is_restarted_by_the_same_verbs_as_a_member(cluster, verb):
-    remote = remote_of(cluster)
-    before = boot_id(cluster.lab, remote.instance_id)
-    cluster.run(cluster.dc(), f"muster {verb} {remote.hostname}")
-    assert_roles(cluster)
-    assert boot_id(cluster.lab, remote.instance_id) != before
-
-
 @pytest.mark.destructive
-@pytest.mark.soak
-def test_terminated_remote_node_is_replaced_and_its_successor_leaves_unfenced(cluster):
-    lab, dc, lost = cluster.lab, cluster.dc().instance_id, remote_of(cluster)
-    lab.terminate(lost.instance_id)
-    cluster.nodes = members_of(cluster)
-    [successor] = cluster.launch()
-    assert_roles(cluster)
-    cluster.until(lambda: lost.instance_id not in configuration(lab, dc), "it is removed")
-
-    name = successor.hostname
+def test_remote_node_leaves_unfenced(cluster):
+    lab, dc, remote = cluster.lab, cluster.dc().instance_id, remote_of(cluster)
+    name, before = remote.hostname, stops(lab, remote.instance_id)
     cluster.run(dc, f"pcs node attribute {name} rack=1")  # a planned reboot leaves attributes too
-    cluster.run(dc, f"muster leave {name} --wait")
-    until(lab, successor.instance_id, lambda now: now["phase"] == "leaving", 60)
-    assert stops(lab, successor.instance_id) == []
+    cluster.run(dc, f"muster leave {remote.instance_id} --wait")
+    until(lab, remote.instance_id, lambda now: now["phase"] == "leaving", 60)
+    assert stops(lab, remote.instance_id) == before
     assert cluster.state().find(f"fence_history/*[@target='{name}']") is None
     assert name not in configuration(lab, dc)

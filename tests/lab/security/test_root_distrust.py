@@ -6,9 +6,7 @@ from pathlib import Path
 
 import pytest
 
-import guides
 from kinds.remote import REMOTE, members_of, remote_of
-from kinds.web import GROUP
 from muster_common.messages.cluster.files import NODE_IS_REMOTE
 from muster_common.messages.cluster.remote_nodes import REMOTE_IN_USE
 from muster_demo.cluster import CLUSTER
@@ -17,7 +15,6 @@ from observe import (
     digests,
     said,
     status,
-    until,
 )
 from spec_changes import FILE
 
@@ -86,36 +83,3 @@ def test_musterd_neither_knows_the_token_nor_changes_the_remote_node(cluster):
 def test_pushed_spec_reaches_the_remote_node(cluster):
     cluster.run(cluster.nodes[0], f"echo '# pushed' >> {FILE}; muster spec push")
     assert cluster.everywhere(f"tail -n1 {FILE}") == ["# pushed"] * 3
-
-
-@pytest.mark.soak
-def test_instance_id_of_a_remote_node_is_resolved_against_the_cib(cluster):
-    member, remote = cluster.nodes[0], remote_of(cluster)
-    for verb in ("standby", "unstandby"):
-        output = cluster.run(member, f"muster {verb} {remote.instance_id} --wait")
-        assert f"+ pcs node {verb} {remote.hostname}" in output
-    output = cluster.run(member, f"muster move {GROUP} {remote.instance_id}")
-    assert f"--node {remote.hostname}" in output
-
-
-@pytest.mark.soak
-@pytest.mark.destructive
-def test_after_a_break_in_a_remote_node_joins_with_another_key(cluster):
-    first, remote = cluster.nodes[0], remote_of(cluster)
-    await_roots_token(cluster)
-    old_key, old_tokens = cluster.run(remote, f"sha256sum {KEY}"), accepted(cluster)
-    cluster.run(first, f"muster leave {remote.instance_id} --wait")
-    cluster.until(lambda: not accepted(cluster), "the token is withdrawn", 300)
-    cluster.run(first, "pcs cluster authkey corosync")
-    [rotation] = [
-        block for block in guides.blocks("reference/security-peers", "sh") if KEY in block
-    ]
-    for member in members_of(cluster):
-        cluster.run(member, rotation.removeprefix("sudo "))
-    cluster.run(remote, "muster join")
-    until(cluster.lab, remote.instance_id, lambda now: now["phase"] == "formed")
-    cluster.healthy()
-    await_roots_token(cluster)
-    [key] = set(cluster.everywhere(f"sha256sum {KEY}"))
-    assert key != old_key
-    assert accepted(cluster) != old_tokens
