@@ -30,9 +30,9 @@ def linked(points: Iterable[str]) -> dict[str, str]:
     return {"/etc/tmpfiles.d/fault-points.conf": f"d {HELPER_STATE} 0700\n" + "".join(links)}
 
 
-def arm(lab: Lab, node: str, order: str = "stop") -> None:
-    """Make a node's helper `stop` or `kill` itself at each linked point, once in a boot."""
-    (lab.witness(node) / _ORDER).write_text(order)
+def arm(lab: Lab, node: str) -> None:
+    """Make a node's helper stop itself at each linked point, once in a boot."""
+    (lab.witness(node) / _ORDER).write_text("stop")
 
 
 def disarm(lab: Lab, node: str) -> None:

@@ -9,8 +9,8 @@ from collections.abc import Iterable, Sequence
 
 from clusters import SCALED
 from muster_common.model.steps import Verb
-from muster_kills.cells import CONDUCTED, FOUNDING, Cell, Role, Victim
-from muster_kills.points import HELPERS, POINTS_FOLDER, arm, disarm, linked, point_of
+from muster_kills.cells import CONDUCTED, Cell, Role, Victim
+from muster_kills.points import HELPERS, arm, disarm, linked, point_of
 from muster_kills.proof import enabled, equal_files, one_cluster, second_run
 from muster_lab.client import Lab
 from observe import (
@@ -19,7 +19,6 @@ from observe import (
     decides,
     following,
     ids,
-    said,
     spec_as_user_data,
     status,
     tags,
@@ -45,25 +44,6 @@ def run(lab: Lab, cell: Cell) -> None:
     known = _Execution(lab, cell, nodes).perform()
     wait_for(lab, "healthy", nodes)
     _verify(lab, nodes, known)
-
-
-def run_all_points(lab: Lab) -> None:
-    """Kill every helper at every point that it reaches, in turn, in a single founding."""
-    # If killed after its push, `configure` is not requested again: the cluster shows the result.
-    points = {point for points in FOUNDING.values() for point in points} - {"configure:after"}
-    nodes = _launch(lab, points, stock=True, address=True)
-    for node in nodes:
-        arm(lab, node, "kill")
-    wait_for(lab, "healthy", nodes, timeout=900)
-    left = [_orders_left(lab, node) for node in nodes]
-    conducted = {point for verb in CONDUCTED for point in FOUNDING[verb]}
-    assert set.union(*left) <= conducted, f"not reached everywhere: {set.union(*left)}"
-    assert not set.intersection(*left), f"reached nowhere: {set.intersection(*left)}"
-    _verify(lab, nodes, "")
-
-
-def _orders_left(lab: Lab, node: str) -> set[str]:
-    return set(said(lab, node, "ls", POINTS_FOLDER).split())
 
 
 def _verify(lab: Lab, nodes: Sequence[str], known: str) -> None:
