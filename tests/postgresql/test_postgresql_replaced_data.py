@@ -3,8 +3,8 @@
 import json
 
 import pytest
-from tests.unit.muster_agent.postgresql.test_postgresql_restore import now
-from tests.unit.muster_agent.postgresql.test_postgresql_restore import operator as operator
+from tests.postgresql.test_postgresql_restore import now
+from tests.postgresql.test_postgresql_restore import operator as operator
 
 from muster.cli import main as cli
 from muster.cluster import names
