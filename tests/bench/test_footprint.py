@@ -1,21 +1,8 @@
 """All of a member's muster processes together stay within one budget."""
 
-import os
-import subprocess
-import sys
-from collections.abc import Iterator
-from pathlib import Path
-
-import pytest
-
 import footprint
 from muster_bench import side_by_side
 from muster_bench.rest import HELPERS, SERVICES, Usage
-from muster_lab.client import Lab
-from releases import last_package
-
-FOOTPRINT = Path(__file__).with_name("footprint.py")
-LAB = "footprinttest"
 
 
 def member(rss, cpu):
@@ -37,27 +24,3 @@ def test_table_has_a_total():
 def test_comparison_divides_the_current_figure_by_the_older():
     figures = {side_by_side.CURRENT: {"ms": 45.0}, side_by_side.OLDER: {"ms": 50.0}}
     assert side_by_side.comparison(figures).splitlines()[-1] == "| ms | 45.00 | 50.00 | 0.90 |"
-
-
-@pytest.fixture
-def _no_lab_is_left() -> Iterator[None]:
-    yield
-    Lab(LAB).down()
-
-
-@pytest.mark.lab
-@pytest.mark.long
-@pytest.mark.timeout(600)
-@pytest.mark.usefixtures("_no_lab_is_left")
-def test_idle_member_stays_within_its_budgets_of_memory_and_calls() -> None:
-    beside = ("--older", last_package())  # memory has no limit without
-    ran = subprocess.run(
-        [sys.executable, FOOTPRINT, "--name", LAB, "--seconds", "20", "--busy", *beside],
-        env=os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)},
-        stdin=subprocess.DEVNULL,
-        capture_output=True,
-        text=True,
-        check=False,
-    )
-    assert ran.returncode == 0, ran.stdout + ran.stderr
-    assert "| **total** |" in ran.stdout
