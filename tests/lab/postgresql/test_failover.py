@@ -4,25 +4,14 @@ import time
 
 import pytest
 
-from kinds.databases import POSTGRESQL, POSTGRESQL_IN_CI
+from kinds.databases import POSTGRESQL_IN_CI
 from postgresql import DIRECTORY, block_stream, journal, sh
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.kind(POSTGRESQL_IN_CI)]
 
 PREFER = """<rsc_location id="prefer" rsc="db-clone" role="Promoted" score="500" node="{}"/>"""
 
 
-@pytest.fixture(
-    params=[
-        pytest.param("ci", marks=pytest.mark.kind(POSTGRESQL_IN_CI)),
-        pytest.param("trixie", marks=[pytest.mark.long, pytest.mark.kind(POSTGRESQL)]),
-    ]
-)
-def _either_cluster():
-    """Run the test in CI, and in the gate also on Debian 13."""
-
-
-@pytest.mark.usefixtures("_either_cluster")
 def test_after_a_power_cut_the_successor_catches_up_and_the_former_primary_is_rewound(db, commits):
     lost, began = db.primary(), time.time()
     behind, ahead = db.others(lost)

@@ -10,7 +10,7 @@ from postgresql import SYSTEM_ID, sh
 from repairs import codes
 from typed import type_on
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(1500)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
 
 IMPORT = read_recipe("postgresql", "Import a database")
 

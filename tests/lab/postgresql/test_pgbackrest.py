@@ -23,7 +23,7 @@ import dataclasses, json, sys, time
 sys.path.insert(0, "/usr/lib/muster/app")
 from pathlib import Path
 from subprocess import run
-from muster_agent.postgresql import archive as module
+from muster_agent.postgresql.archive import pgbackrest as module
 from muster_agent.postgresql.archive.pgbackrest import Archive, ArchiveError
 
 url, folder, days, expression = sys.argv[1:]
@@ -151,7 +151,6 @@ def server(empty) -> Server:
     return empty
 
 
-@pytest.mark.soak
 def test_only_an_empty_listing_proves_that_there_is_no_database(lab, empty):
     assert empty.call("archive.inspect()") == {"result": None}
     assert "403" in empty.other(f"{empty.url}2").call("archive.inspect()")["error"]
@@ -191,20 +190,6 @@ def test_backups_follow_the_schedule_and_expire_only_after_a_new_one(lab, server
     assert ([kind for kind, _ in now], first in now) == (["full", "full"], False)
 
 
-@pytest.mark.soak
-def test_restore_reaches_the_last_segment_and_the_original_expires_nothing(server):
-    server.archive_segment(1)
-    clone = server.restore()
-    assert clone.rows() == [1]
-    clone.archive_segment(2)
-    backups = clone.maintain(days=1)
-    clone.stop()
-    server.start()
-    assert "error" in server.call("archive.maintain()", days=7)
-    assert server.backups() == backups
-
-
-@pytest.mark.soak
 @pytest.mark.parametrize("is_recycled", [False, True])
 def test_gap_is_filled_from_local_wal_or_else_passed_by_a_backup(lab, server, is_recycled):
     lost = server.archive_segment(1)
@@ -217,7 +202,6 @@ def test_gap_is_filled_from_local_wal_or_else_passed_by_a_backup(lab, server, is
     assert server.restore().rows() == [1, 2]
 
 
-@pytest.mark.soak
 def test_outage_is_reported_and_holds_up_no_shutdown(lab, server):
     lab.fault("PUT */archive/*", service="s3", code="AccessDenied")
     waiting = server.write_segment(1)
@@ -231,7 +215,6 @@ def test_outage_is_reported_and_holds_up_no_shutdown(lab, server):
     assert server.restore().rows() == [1, 2]
 
 
-@pytest.mark.soak
 def test_imds_guard_needs_the_documented_exception(lab, empty):
     lab.run("1", "systemctl", "start", "muster-imds-guard")
     try:

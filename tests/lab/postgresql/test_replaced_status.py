@@ -4,17 +4,19 @@ from xml.etree import ElementTree
 
 import pytest
 
-from kinds.databases import UNARCHIVED
+from kinds.databases import ZONED
 from muster_common.pacemaker.placeholder import PLACEHOLDER
 from muster_common.pacemaker.status_writes import make_placeholder
 
 # On Debian 12: with Pacemaker 3, these edits cause an election, which restores the history.
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(UNARCHIVED)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(ZONED)]
 
 PLACEHOLDERS = f"cibadmin --query --local | grep {PLACEHOLDER} || true"
 
 
-def test_primary_keeps_running_when_a_placeholder_replaces_its_history(cluster, db, commits):
+def test_primary_keeps_running_when_a_placeholder_replaces_its_history(
+    cluster, db, balanced_commits
+):
     """That is the result if the DC does not ask the primary's node to join again (ADR 91)."""
     primary, mark = db.primary(), cluster.mark()
     cib = ElementTree.fromstring(cluster.run(primary, "cibadmin --query"))
@@ -29,6 +31,6 @@ def test_primary_keeps_running_when_a_placeholder_replaces_its_history(cluster, 
         cluster.until(lambda script=script: cluster.run(primary, script), logged, 60)
     cluster.until(lambda: not cluster.run(primary, PLACEHOLDERS), "the placeholder is deleted")
     cluster.settle()
-    db.assert_recovers(commits)
+    db.assert_recovers(balanced_commits)
     assert db.primary() == primary
     assert cluster.disturbances(mark) == []

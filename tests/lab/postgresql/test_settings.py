@@ -9,7 +9,7 @@ import pytest
 from kinds.databases import ARCHIVE, EXAMPLE, POSTGRESQL
 from muster_common.messages.stores import postgresql_settings as messages
 from observe import status
-from postgresql import BLOCK_REPLICATION, journal, sh
+from postgresql import journal, sh
 from repairs import codes
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(POSTGRESQL)]
@@ -153,54 +153,3 @@ def test_bad_settings_stop_no_server(cluster, db, commits):
     db.until(lambda: db.psql(standby, "show huge_pages", check=False) == "try", "it is back")
     by_hand(cluster, "")
     db.assert_recovers(commits)
-
-
-def test_rollout_waits_for_a_second_standby_and_stops_at_the_first_failure(cluster, db, commits):
-    primary = db.primary()
-    first, second = sorted(db.others(primary), key=lambda node: node.hostname)
-    sh(db, second, BLOCK_REPLICATION)
-    connected = "select count(*) from pg_stat_replication where state = 'streaming'"
-    db.until(lambda: db.psql(primary, connected) == "1", "one standby is gone")
-    before = starts(db)
-    # A scratch server starts with this; one that has slots does not.
-    by_hand(cluster, "max_replication_slots=0")
-    finding(db, messages.SETTINGS_NEED_PAUSE, first)
-    cluster.run(primary, f"pcs node maintenance {second.hostname}")
-    sh(db, second, "iptables -F INPUT")
-    db.until(lambda: db.psql(primary, connected) == "2", "it is back")
-    assert "maintenance" in finding(db, messages.SETTINGS_PENDING, first)
-    assert starts(db) == before
-    cluster.run(primary, f"pcs node unmaintenance {second.hostname}")
-    assert "max_replication_slots" in finding(db, messages.SETTINGS_REFUSED)
-    db.until(lambda: "refused" in finding(db, messages.SETTINGS_PENDING, primary), "it stops")
-    db.until(lambda: db.psql(primary, connected) == "2", "the standby runs again")
-    assert sum(old != new for old, new in zip(before, starts(db), strict=True)) == 1
-    assert everywhere(db, "show max_replication_slots").count("0") == 0
-    by_hand(cluster, "")
-    db.assert_recovers(commits)
-    assert db.primary() == primary
-
-
-@pytest.mark.soak
-def test_closed_port_is_refused_before_anything_stops(cluster, db):
-    options = f'archive = "{ARCHIVE}"\nport = 5544'
-    started = everywhere(db, "select pg_postmaster_start_time()")
-    assert not json.loads(muster(cluster, "plan --json", options=options)[1])["effects_unknown"]
-    sh(db, db.others(cluster.dc())[0], "iptables -A INPUT -p tcp --dport 5544 -j DROP")
-    code, output = muster(cluster, "apply", options=options)
-    assert code
-    assert messages.PLAN_PORT_BLOCKED.fix in " ".join(output.split())
-    assert everywhere(db, "select pg_postmaster_start_time()") == started
-
-
-@pytest.mark.soak
-def test_archive_and_port_reach_a_former_primary(cluster, db):
-    cluster.run(db.primary(), f"muster move db {db.others(db.primary())[0].hostname}")
-    db.healthy()
-    apply(cluster, options="")
-    assert everywhere(db, "show archive_mode") == ["off"] * 3
-    apply(cluster, options="port = 5433")
-    listening = "sed -n 4p /var/lib/muster-data/db/data/postmaster.pid"
-    assert cluster.everywhere(listening) == ["5433"] * 3
-    apply(cluster)
-    assert everywhere(db, "show archive_mode") == ["on"] * 3

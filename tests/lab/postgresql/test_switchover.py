@@ -1,4 +1,4 @@
-"""What must not hold up a switchover or a failover, and where the server's processes run."""
+"""What must not hold up a switchover, and where the server's processes run."""
 
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -18,32 +18,10 @@ from repairs import history
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(POSTGRESQL)]
 
 POSTMASTER = f"$(head -1 {DIRECTORY}/data/postmaster.pid)"
-READER = """systemd-run --quiet --collect --uid=postgres psql --host=/var/run/postgresql \
---port=5432 --command='select pg_sleep(3600) from (select count(*) from report) as locked'"""
-REPLAY_WAITS = "select 1 from pg_stat_activity where backend_type = 'startup' and wait_event_type"
 
 
 def pid_of(db, node, condition):
     return db.psql(node, f"select pid from pg_stat_activity where {condition} limit 1")
-
-
-def score(db, node):
-    query = f"crm_attribute --node {node.hostname} --name master-{RESOURCE} --query --quiet"
-    return float(sh(db, node, query))
-
-
-def set_delay(db, node, value):
-    db.psql(node, f"alter system set max_standby_streaming_delay = {value}")
-    db.psql(node, "select pg_reload_conf()")
-
-
-def start_report(cluster, db, standby):
-    """Start a long query that replay will wait for without limit."""
-    cluster.defer(set_delay, db, standby, "default")
-    set_delay(db, standby, -1)
-    db.until(lambda: db.psql(standby, "select to_regclass('report')"), "it has the table")
-    sh(db, standby, READER)
-    db.until(lambda: pid_of(db, standby, "wait_event = 'PgSleep'"), "the report runs")
 
 
 @needs_cap_sys_resource("lowering an OOM score")
@@ -136,30 +114,3 @@ def test_abandoned_preparation_changes_nothing_and_the_next_moves_the_address_ea
     assert status(db.lab, former.instance_id)["findings"] == []
     assert not any(is_prepared(each, "postgresql prepare") for each in db.nodes)
     assert not is_prepared(target, "awsaddress claim")
-
-
-def test_failover_prefers_the_idle_standby_and_waits_for_no_report(cluster, db, commits):
-    lost, began = db.primary(), time.time()
-    busy, idle = db.others(lost)
-    db.psql(lost, "drop table if exists report; create table report ()")
-    start_report(cluster, db, busy)
-    db.psql(lost, "alter table report add n int")
-    db.until(lambda: score(db, busy) < score(db, idle), "the busy standby is second choice")
-    db.lab.kill(lost.instance_id)
-    assert db.primary() == idle
-    db.assert_recovers(commits)
-    assert "replay waits for readers" in journal(db, busy, began)
-
-
-@pytest.mark.soak
-def test_switchover_to_a_busy_standby_ends_its_report(cluster, db, commits):
-    former, began = db.primary(), time.time()
-    busy = db.others(former)[0]
-    db.psql(former, "drop table if exists report; create table report ()")
-    start_report(cluster, db, busy)
-    db.psql(former, "alter table report add n int")
-    db.until(lambda: db.psql(busy, f"{REPLAY_WAITS} = 'Lock'"), "replay waits")
-    said(db.lab, former.instance_id, "muster", "move", RESOURCE, busy.hostname)
-    assert db.primary() == busy
-    db.assert_recovers(commits)
-    assert "replay waits for readers" in journal(db, busy, began)

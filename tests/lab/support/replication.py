@@ -6,7 +6,7 @@ from contextlib import contextmanager
 from kinds.databases import ARCHIVE
 from postgresql import BLOCK_REPLICATION, journal, sh
 
-COPIED, FETCHED = "copying the database", "reading WAL from the archive"  # in the journal
+COPIED = "copying the database"  # in the journal
 SLOTS = "select slot_name from pg_replication_slots where slot_name ~ '^muster_member_'"
 
 
@@ -28,6 +28,12 @@ def await_slots(db):
     """Wait until every node has a slot for each of the others."""
     count = len(db.nodes) - 1
     db.until(lambda: all(len(db.psql(n, SLOTS).split()) == count for n in db.nodes), "the slots")
+
+
+def await_backup(db):
+    """Wait until the archive has its first backup."""
+    listing = ("s3", "ls", "--recursive", ARCHIVE)
+    db.until(lambda: "backup.history" in db.lab.aws(*listing, check=False).stdout, "a backup")
 
 
 def disconnect(db, primary, *standbys):
@@ -74,12 +80,3 @@ def reconnect(db, standby, expected):
     sh(db, standby, "iptables -F INPUT")
     db.until(lambda: expected in journal(db, standby, began), expected)
     return began
-
-
-def as_application(db):
-    """Return a prefix with which a node's shell runs a client through the floating address."""
-    login = db.login()
-    return (
-        f"env PGHOST={db.address} PGPORT=5432 PGUSER={login['user']} PGDATABASE={login['dbname']}"
-        f" PGPASSWORD='{login['password']}'"
-    )
