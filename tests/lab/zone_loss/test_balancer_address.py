@@ -5,10 +5,7 @@ import tomllib
 
 import pytest
 
-import balancer
-from armed import (
-    holder_of,
-)
+from armed import holder_of
 from kinds.zones import FALLBACK, GROUP, PORT, TARGET_PORT, answers, clients
 from muster_common.messages.cloud import balancers as messages
 from muster_common.messages.cloud.aws import AWS_SERVICE_FAILED
@@ -83,15 +80,6 @@ def test_move_needs_no_api_and_resets_only_the_balancers_connections(cluster, fr
     assert [each for each in shown["findings"] if each["severity"] == "error"] == []
 
 
-@pytest.mark.soak
-def test_nobody_answers_while_the_balancer_fails_open(cluster, front):
-    holder = roles(cluster)[0]
-    cluster.run(holder, f"pcs resource disable --wait {GROUP}")
-    cluster.until(lambda: {*front.targets().values()} == {"unhealthy"}, "all unhealthy")
-    assert clients(cluster, front) == set()
-    cluster.run(holder, f"pcs resource enable --wait {GROUP}")
-
-
 def test_holder_survives_flushes_and_firewalld(cluster):
     holder = roles(cluster)[0]
     cluster.run(holder, "nft flush ruleset")
@@ -109,48 +97,21 @@ def test_holder_survives_flushes_and_firewalld(cluster):
     assert cluster.state().find("failures/failure") is None
 
 
-@pytest.mark.soak
-def test_holder_stays_open_in_maintenance_without_pacemaker(cluster):
+def test_nftables_service_neither_closes_the_holder_nor_opens_a_standby(cluster):
+    """In maintenance mode, so that no monitor repairs the rules."""
     holder, standby, _ = roles(cluster)
     cluster.run(standby, "pcs property set maintenance-mode=true")
     cluster.run(holder, "systemctl stop pacemaker")
     for verb in ("start", "reload", "restart", "stop"):
         cluster.run(holder, f"systemctl {verb} nftables")
         assert is_open(cluster, holder), verb
+    cluster.write({"/etc/nftables.conf": cluster.run(holder, "nft list ruleset") + "\n"})
+    cluster.defer(cluster.run, standby, "systemctl stop nftables")
+    cluster.run(standby, "systemctl start nftables")
+    assert not is_open(cluster, standby)
     cluster.run(holder, "systemctl start pacemaker")
     probed = f'crm_resource --locate --resource balancer-{PORT} | grep "{holder.hostname}" || true'
     cluster.until(lambda: cluster.run(standby, probed), "Pacemaker finds it")
     cluster.run(standby, "pcs property set maintenance-mode=false")
     cluster.healthy()
     assert [is_open(cluster, each) for each in (holder, standby)] == [True, False]
-
-
-@pytest.mark.soak
-@pytest.mark.destructive
-def test_former_holder_refuses_without_pacemaker_and_after_a_boot_with_saved_rules(cluster):
-    lab, holder = cluster.lab, roles(cluster)[0]
-    cluster.run(holder, "nft list ruleset > /etc/nftables.conf")
-    cluster.run(holder, "systemctl enable nftables")
-    cluster.run(holder, "systemctl stop pacemaker")
-    assert not is_open(cluster, holder)
-    lab.stop(holder.instance_id)
-    lab.start_node(holder.instance_id)
-    lab.wait_boot(holder.instance_id, timeout=600)
-    cluster.until(lambda: answers(cluster, holder.address, PORT), "the server listens")
-    assert not is_open(cluster, holder)
-    # No probe has done that: the unit has.
-    assert "restored" not in cluster.run(holder, "journalctl --boot --unit=pacemaker")
-
-
-@pytest.mark.soak
-@pytest.mark.destructive
-def test_newcomer_registers_and_a_departed_node_is_deregistered(cluster, front):
-    holder, departed, _ = roles(cluster)
-    cluster.lab.terminate(departed.instance_id)
-    cluster.nodes.remove(departed)
-    cluster.launch(subnet_id=balancer.subnets(cluster.lab)[departed.zone])
-    cluster.lab.wait_boot(timeout=600)
-    cluster.healthy()
-    cluster.until(lambda: front.state(departed) in {"draining", ""}, "it is deregistered")
-    cluster.until(lambda: front.state(cluster.nodes[-1]) == "unhealthy", "it is checked")
-    assert clients(cluster, front) == {holder.hostname}

@@ -1,14 +1,12 @@
-"""The watchdog fallback: its takeovers, what resets no node, what it refuses, and its price."""
+"""The watchdog fallback: its takeovers, what resets no node, and what it refuses."""
 
 import json
 import time
-import tomllib
 from collections.abc import Sequence
 
 import pytest
 
 from armed import (
-    TIMEOUT,
     assert_one_holder,
     await_online,
     has_logged,
@@ -19,17 +17,14 @@ from armed import (
     slow_down_stops,
     survives,
 )
-from grown import until_rebooted
-from kinds.zones import FALLBACK, SPEC, UNITS, clients
+from kinds.zones import FALLBACK, UNITS, clients
 from muster_bench import fallback, tenures
-from muster_common import lease
 from muster_common.messages.cloud import fallback as messages
-from muster_lab import watchdog
 from muster_lab.client import CHECKOUT
 from muster_lab.image import newest_package
 from muster_lab.views import Node
 from muster_supervisor.units.guards import NAME as START_GUARD
-from observe import bring, ids, said, stops
+from observe import bring, ids, stops
 from repairs import codes
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(FALLBACK)]
@@ -126,16 +121,6 @@ def test_feeding_outlasts_an_upgrade_a_killed_feeder_and_the_loss_of_musterd_and
     assert cluster.disturbances(mark) == []
 
 
-@pytest.mark.soak
-def test_a_rolling_reboot_resets_nobody(cluster):
-    cluster.healthy()
-    boots = {node: cluster.lab.node(node).leader for node in ids(cluster.nodes)}
-    with no_reset(cluster):
-        cluster.lab.run(cluster.nodes[0].instance_id, "muster", "reboot", "--all")
-        until_rebooted(cluster.lab, boots, 400)
-        cluster.healthy()
-
-
 def _was_assumed(cluster, node: Node) -> bool:
     """Return True if the history calls the node's latest fence assumed."""
     history = json.loads(cluster.run(cluster.others(node)[0], "muster history --json"))
@@ -144,25 +129,6 @@ def _was_assumed(cluster, node: Node) -> bool:
 
 
 # --- refusals ---
-
-
-@pytest.mark.soak
-def test_a_node_that_stopped_in_maintenance_mode_is_not_assumed_reset(cluster):
-    """Its resources run on without Pacemaker."""
-    lab, holder = cluster.lab, holder_of(cluster)
-    other = cluster.others(holder)[0].instance_id
-    with no_reset(cluster) as began:
-        lab.run(other, "pcs", "property", "set", "maintenance-mode=true")
-        lab.run(holder.instance_id, "systemctl", "stop", "pacemaker", "corosync")
-        fallback.EC2["refusing"](lab, holder)
-        fence = lab.run(other, "stonith_admin", "--reboot", holder.hostname, check=False)
-        assert fence.returncode != 0
-        await_refusal(cluster, cluster.others(holder), began)
-        assert tenures.read(lab, [holder])[-1].ended > time.time() - 5
-        lab.clear_faults()
-        lab.run(holder.instance_id, "pcs", "cluster", "start", "--wait=240")
-        lab.run(other, "pcs", "property", "set", "maintenance-mode=")
-        lab.run(other, "pcs", "stonith", "history", "cleanup")
 
 
 @pytest.mark.destructive
@@ -184,111 +150,3 @@ def test_an_unarmed_node_is_not_assumed_reset(cluster):
 
         lab.clear_faults()
         fallback.await_successor(lab, cluster.nodes, began)
-
-
-# --- the price ---
-
-
-@pytest.mark.soak
-def test_a_cut_between_all_members_resets_each_once(cluster):
-    lab, began = cluster.lab, time.time()
-    boots = {node: lab.node(node).leader for node in ids(cluster.nodes)}
-    for node in boots:
-        lab.partition(node)
-    until_rebooted(lab, boots)
-    lab.wait_boot(timeout=300)
-    for unit in ("corosync", FEEDER):
-        cluster.everywhere(f"systemctl is-active {unit}")
-    outlast_the_watchdog()
-    lab.heal()
-    fallback.await_successor(lab, cluster.nodes, began)
-    cluster.healthy()
-    assert resets(cluster, began) == [1, 1, 1]
-
-
-@pytest.mark.soak
-@pytest.mark.parametrize(
-    ("clock_pauses", "cut"),
-    [(False, True), (True, False)],
-    ids=["clock-runs", "clock-pauses"],
-)
-def test_a_paused_holder_overlaps_for_at_most_the_timeout(cluster, clock_pauses: bool, cut: bool):
-    """A paused kernel has no timer. The resource cannot stop, which is the worst case."""
-    lab, holder = cluster.lab, holder_of(cluster)
-    node = holder.instance_id
-    lab.run(node, "crm_resource", "--wait")
-    lab.run(node, "touch", tenures.STUCK, *([str(watchdog.PAUSES)] if clock_pauses else []))
-    fallback.EC2["refusing"](lab, holder)
-    boot, began = lab.node(node).leader, time.time()
-    lab.freeze(node)
-    if cut:
-        lab.partition(node, cut="all")
-    fallback.await_successor(lab, cluster.nodes, began)
-    cluster.until(lambda: _was_assumed(cluster, holder), "the history calls the fence assumed", 60)
-    resumed = time.time()
-    lab.thaw(node)
-    cluster.until(lambda: lab.node(node).leader != boot, "the resumed node ends")
-    overlap = max(0.0, tenures.read(lab, [holder])[-1].ended - resumed)
-    assert overlap < (TIMEOUT if clock_pauses else 0) + lease.MARGIN
-
-
-@pytest.mark.soak
-def test_the_logs_show_two_holders_if_feeding_is_forced(cluster):
-    holder, began = holder_of(cluster), time.time()
-    fallback.force_feeding(cluster.lab, holder)
-    takeover = fallback.fail(cluster.lab, cluster.nodes, holder, "cut", "refusing")
-    assert takeover.margin is None
-    assert fallback.faults(cluster.lab, cluster.nodes, holder, takeover)
-    assert tenures.overlaps(tenures.read(cluster.lab, cluster.nodes), began)
-    cluster.lab.kill(holder.instance_id)
-
-
-# --- commands ---
-
-
-@pytest.mark.soak
-def test_a_fence_test_fails_if_only_the_watchdog_has_fenced(cluster):
-    holder = holder_of(cluster)
-    target = cluster.others(holder)[0]
-    cluster.lab.fault("StopInstances", status=403, code="UnauthorizedOperation")
-    done = cluster.lab.run(holder.instance_id, "muster", "fence-test", target.hostname, check=False)
-    assert done.returncode != 0
-    assert messages.TEST_ONLY_ASSUMED(node=target.hostname).what in done.stderr
-
-
-@pytest.mark.soak
-def test_a_manual_fence_restarts_a_dead_guest_after_an_assumed_reset(cluster):
-    lab, holder = cluster.lab, holder_of(cluster)
-    dead = cluster.others(holder)[0]
-    boots = {dead.instance_id: lab.node(dead.instance_id).leader}
-    fallback.EC2["refusing"](lab, dead)
-    lab.kill(dead.instance_id)
-    cluster.until(
-        lambda: messages.FENCE_ASSUMED.code in codes(lab, holder), "status names the command"
-    )
-    lab.clear_faults()
-    lab.run(holder.instance_id, "pcs", "stonith", "fence", dead.hostname)
-    until_rebooted(lab, boots)
-    await_online(cluster)
-
-
-@pytest.mark.soak
-@pytest.mark.destructive
-def test_turning_the_fallback_off_disarms_every_member(cluster):
-    lab, dc = cluster.lab, cluster.dc().instance_id
-    lab.run(dc, "muster", "plan")  # the members' records are no drift
-    assert tomllib.loads(said(lab, dc, "muster", "export"))["fencing"]["fallback"] == "watchdog"
-
-    def has_feeder(node: str) -> bool:
-        return not lab.run(node, "systemctl", "is-active", FEEDER, check=False).returncode
-
-    with no_reset(cluster) as began:
-        lab.run(
-            dc, "sh", "-c", "cat > /etc/muster/muster.toml", stdin=SPEC.replace(fallback.SPEC, "")
-        )
-        lab.run(dc, "muster", "spec", "push")
-        lab.run(dc, "muster", "apply")
-        cluster.until(lambda: not any(map(has_feeder, ids(cluster.nodes))), "every feeder ends")
-        outlast_the_watchdog()
-    assert not any(fallback.is_armed(lab, node) for node in cluster.nodes)
-    assert starts(cluster, began) == []

@@ -12,7 +12,7 @@ import pytest
 import qemu_guest
 from muster_common import lease
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(2400)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(2400)]
 
 TIMEOUT = lease.timeout_for(6.6)  # of three members with this token
 WAIT = round(lease.wait_for(TIMEOUT))
