@@ -15,9 +15,9 @@ from muster_common.messages.message import Problem
 from muster_common.messages.stores.data import PREPARATION_FAILED
 from muster_common.pacemaker import live
 from muster_common.pacemaker.attributes import STORE_REPLY
-from muster_common.pacemaker.data_query import StoreQuery, StoreReply
 from muster_common.records import data_ledger
 from muster_common.records.data_ledger import Binding, LedgerEntry
+from muster_common.records.data_query import StoreQuery, StoreReply
 
 _TIMEOUT = 10.0  # seconds
 

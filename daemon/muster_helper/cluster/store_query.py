@@ -9,7 +9,7 @@ from muster_common import atomic_files, polling
 from muster_common.errors import HelperError
 from muster_common.pacemaker import crm_mon, live
 from muster_common.pacemaker.attributes import STORE_QUERY, STORE_REPLY
-from muster_common.pacemaker.data_query import StoreQuery, StoreReply
+from muster_common.records.data_query import StoreQuery, StoreReply
 from muster_helper.system.node import Host
 from muster_spec.tables.data import stores
 

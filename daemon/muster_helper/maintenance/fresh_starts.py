@@ -13,9 +13,9 @@ from muster_common.messages.stores import data as messages
 from muster_common.model.config_diff import DEFINING, Difference, PlannedCommand
 from muster_common.pacemaker import live
 from muster_common.pacemaker.attributes import DATA_LEDGER
-from muster_common.pacemaker.data_query import StoreQuery, StoreReply
 from muster_common.records import data_ledger
 from muster_common.records.data_ledger import Abandoned, Binding, LedgerEntry
+from muster_common.records.data_query import StoreQuery, StoreReply
 from muster_helper.checks.guards import refuse
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import store_query

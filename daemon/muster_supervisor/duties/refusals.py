@@ -12,9 +12,9 @@ from muster_common.messages.message import Problem
 from muster_common.model.reports import refusals, unit_reports
 from muster_common.pacemaker import crm_mon, live
 from muster_common.pacemaker.attributes import REFUSALS
-from muster_common.pacemaker.data_query import PATIENCE
 from muster_common.records import data_ledger
 from muster_common.records.data_ledger import Binding
+from muster_common.records.data_query import PATIENCE
 from muster_supervisor.duty import Duty
 from muster_supervisor.host import ANSWER, Host
 from muster_supervisor.observation import Observation

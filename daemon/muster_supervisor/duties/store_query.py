@@ -3,7 +3,7 @@
 from muster_common.data_directories import AGENT_FILE
 from muster_common.pacemaker import crm_mon
 from muster_common.pacemaker.attributes import STORE_QUERY
-from muster_common.pacemaker.data_query import PATIENCE, StoreQuery
+from muster_common.records.data_query import PATIENCE, StoreQuery
 from muster_supervisor.duty import Duty
 from muster_supervisor.host import ANSWER, Host
 from muster_supervisor.observation import Observation

@@ -27,9 +27,9 @@ from muster_common.errors import AgentError
 from muster_common.messages.stores import data as messages
 from muster_common.messages.tables.data import DIRECTORY_OF_NODE
 from muster_common.model.reports.local_data import Cause, LocalData
-from muster_common.pacemaker.data_query import StoreQuery, StoreReply
 from muster_common.records import data_ledger
 from muster_common.records.data_ledger import Binding
+from muster_common.records.data_query import StoreQuery, StoreReply
 
 pytestmark = [
     pytest.mark.skipif(os.geteuid() != 0, reason="loop devices need root"),

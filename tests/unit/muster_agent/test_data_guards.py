@@ -32,9 +32,9 @@ from muster_common.errors import AgentError
 from muster_common.host import mounts
 from muster_common.messages.stores import data as messages
 from muster_common.model.reports.local_data import Cause, LocalData
-from muster_common.pacemaker.data_query import StoreQuery
 from muster_common.records import data_ledger
 from muster_common.records.data_ledger import Binding, LedgerEntry
+from muster_common.records.data_query import StoreQuery
 
 
 def fill(folder, *names):

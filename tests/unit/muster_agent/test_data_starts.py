@@ -13,8 +13,8 @@ from data_node import DataNode, drain, fill
 from muster_agent import disabled_data
 from muster_agent.data import likeness, preview, record
 from muster_common.messages.stores import data as messages
-from muster_common.pacemaker.data_query import StoreQuery
 from muster_common.records import data_ledger
+from muster_common.records.data_query import StoreQuery
 
 ROWS = tuple(f"table-{number}" for number in range(6))
 

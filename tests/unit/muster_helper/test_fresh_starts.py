@@ -17,9 +17,9 @@ from muster_common.messages.stores import data as messages
 from muster_common.model.config_diff import Difference, Part, Place
 from muster_common.pacemaker import lasting
 from muster_common.pacemaker.attributes import DATA_LEDGER, STORE_QUERY
-from muster_common.pacemaker.data_query import StoreQuery, StoreReply
 from muster_common.records import data_ledger
 from muster_common.records.data_ledger import FreshStart, LedgerEntry
+from muster_common.records.data_query import StoreQuery, StoreReply
 from muster_helper.cluster import agent_swap, store_query
 from muster_helper.maintenance import fresh_starts
 from muster_spec.spec.loader import of_tables

@@ -19,9 +19,9 @@ from tests.unit.muster_helper.test_fresh_starts import cluster as cluster
 from data_cibs import create_cib, write_entry
 from muster_common.messages.stores import data as messages
 from muster_common.model.config_diff import Part, Place
-from muster_common.pacemaker.data_query import StoreReply
 from muster_common.records import data_ledger
 from muster_common.records.data_ledger import FreshStart
+from muster_common.records.data_query import StoreReply
 from muster_helper.cluster import store_query
 from muster_helper.maintenance import fresh_starts
 
