@@ -15,7 +15,7 @@ from muster_lab.client import CHECKOUT, Lab
 from muster_lab.image import Image, newest_package
 from observe import Document, ids, own_lab, said, status, tags, until, wait_for
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(1500)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
 
 # What tells one host, or one cluster, from another.
 OF_HOST = ("/etc/machine-id", "/var/lib/pcsd/pcsd.key", "/var/lib/pcsd/pcsd.crt")

@@ -9,6 +9,7 @@ import mariadb
 import releases
 import source_tree
 from clusters import found
+from guides import blocks, commands
 from kinds.data import DATA
 from muster_cli import allow_workstation
 from muster_demo.cluster import PRIVATE
@@ -23,40 +24,48 @@ FILES = "md5sum /var/lib/dpkg/info/muster.md5sums"
 FIRST = 1_000_000_000  # beyond the client's numbers
 
 
-def test_mixed_releases_fail_over_and_the_older_snapshot_restores(tmp_path):
+def test_newcomer_takes_the_store_over_and_the_older_snapshot_restores(tmp_path):
     with found(KIND, package=releases.last_package()) as cluster:
         allow_workstation(cluster, "inspect", "operate", name="data")
-        operator = Operator(cluster, tmp_path)
+        operator, founders = Operator(cluster, tmp_path), cluster.nodes
         operator.insert(FIRST)
-        point = take_snapshot(operator)
+        take_snapshot(operator)
 
         with mariadb.committing(cluster.lab, PRIVATE) as seen:
             seen.wait_for_commits(timeout=60)
-            first = operator.holder()
-            upgrade(cluster, first)
-            second = fail_over(operator, seen)  # to the older release
-            upgrade(cluster, cluster.others(first, second)[0])
-            assert operator.holder() == second
-            fail_over(operator, seen)  # from it
-            upgrade(cluster, second)
+            [newcomer] = cluster.launch()  # as a roll to the new release begins
+            cluster.lab.wait_boot()
+            cluster.healthy()
+            cluster.run(newcomer, f"muster move db {newcomer.hostname}")
+            assert operator.holder() == newcomer
+            seen.wait_for_commits(timeout=60)
+            assert fail_over(operator, seen) in founders
+            for node in founders:
+                upgrade(cluster, node)
             seen.wait_for_commits(timeout=60)
             acknowledged = {row.number for row in seen.acknowledged()}
         cluster.everywhere("muster plan")
 
-        operator.run("restore", "--point", point, "--yes")
+        operator.run(*read_tutorial("restore"), "--yes")
         assert operator.rows() == {FIRST}
-        operator.run("undo", "--yes")
+        operator.run(*read_tutorial("undo"), "--yes")
         assert operator.rows() >= {FIRST, *acknowledged}
         cluster.healthy()
 
 
+def read_tutorial(verb):
+    """Return the words of the tutorial's first `muster data VERB`, without its cluster."""
+    start = f"muster data {verb} --cluster db"
+    typed = (command for block in blocks("tutorial", "sh") for command in commands(block))
+    return verb, *next(x for x in typed if x.startswith(start)).removeprefix(start).split()
+
+
 def take_snapshot(operator):
-    """Take one with the last release's client, and return its name."""
+    """Take one with the last release's client."""
     environment = releases.environment(releases.source_of(releases.LAST))
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(source_tree, "PYTHONPATH", environment["PYTHONPATH"])
-        operator.run("snapshot", "--label", "first")
-    return "first"
+        operator.run(*read_tutorial("snapshot"))
 
 
 def upgrade(cluster, node):

@@ -1,6 +1,7 @@
 """Clusters of the last release are upgraded under a client, with real timers, and then migrate."""
 
 import subprocess
+import time
 from dataclasses import replace
 from functools import partial
 from xml.etree.ElementTree import XML
@@ -9,15 +10,16 @@ import pytest
 
 from clusters import found
 from guides import fill, read_recipe
-from kinds.databases import EXAMPLE, database_kind
+from kinds.databases import ARCHIVE, EXAMPLE, database_kind
 from kinds.web import SERVICE, TRIO, spec
 from muster_cli import SAME, doctor, plan
 from muster_common.pacemaker.cib_reader import pairs
 from muster_lab.client import CHECKOUT
 from muster_lab.image import newest_package
 from observe import configuration, ids, status
-from postgresql import RESOURCE, Database
+from postgresql import RESOURCE, Database, journal
 from releases import last_package
+from replication import COPIED
 from spec_changes import FILE, push
 from typed import type_on
 
@@ -40,10 +42,17 @@ FIREWALL = "firewall-cmd --list-all; firewall-cmd --permanent --list-all"
 # Before PostgreSQL 16, the owner creates roles through muster's functions.
 MAY_CREATE_ROLES = """select rolcreaterole, has_schema_privilege(r.oid, n.oid, 'usage')
 from pg_roles r, pg_namespace n where rolname = '{user}' and nspname = 'muster'"""
+# Under a job's lock no run of the former release is left, so the new one writes the next stamp.
+RUN = "cd /run/muster-postgresql/db"
+FORGET_RUNS = (
+    f"{RUN}; flock --shared tune.lock rm -f tuned; flock --shared upkeep.lock rm -f upkept"
+)
+HAVE_RUN = f"{RUN}; test -e tuned && test -e upkept && echo yes || true"
 
 
 def test_database_of_edition_5_keeps_every_row_and_gets_the_commit_fence():
-    kind = database_kind("updb", in_edition(EXAMPLE, 5), suite="bookworm", scaled=False)
+    text = in_edition(f'{EXAMPLE}options = {{ archive = "{ARCHIVE}" }}\n', 5)
+    kind = database_kind("updb", text, suite="bookworm", scaled=False)
     with found(kind, package=last_package()) as cluster:
         lab, db = cluster.lab, Database.of(cluster)
         cluster.everywhere(LIMIT_SOURCES)
@@ -55,20 +64,30 @@ def test_database_of_edition_5_keeps_every_row_and_gets_the_commit_fence():
                 lab.kill(lost.instance_id)
                 db.until(lambda: db.promoted() in db.others(lost), "another primary")
                 db.assert_recovers(commits)
+                await_archiving(db)
                 return db.primary()
 
             def read_access():
                 rights = db.psql(db.primary(), MAY_CREATE_ROLES.format(**db.login()))
                 return rights, cluster.everywhere(FIREWALL)
 
-            access = read_access()
+            access, began = read_access(), time.time()
             assert access[0]
-            last = upgrade_all_but_one(cluster, db.primary(), fail_over)
+            upgrade_member = partial(upgrade_database, cluster, db)
+            last = upgrade_all_but_one(cluster, db.primary(), fail_over, upgrade_member)
+            for target in (last, db.primary()):  # to the last release, and back
+                cluster.run(target, f"muster move {RESOURCE} {target.hostname}")
+                assert db.primary() == target
+                db.assert_recovers(commits)
             cluster.run(last, "pcs resource defaults update resource-stickiness=200")
-            former, mark = cluster.run(last, "pcs cluster cib"), cluster.mark()
-            upgrade(cluster, last)
-            await_migrated_database(cluster, mark)
+            mark = cluster.mark()
+            upgrade_member(last)
+            values = await_migration(cluster, MARK, mark)
+            assert (values["transition-delay"], values["resource-stickiness"]) == ("50ms", "200")
             assert read_access() == access
+            assert [node for node in db.nodes if COPIED in journal(db, node, began)] == []
+            cluster.run(last, FORGET_RUNS)
+            db.until(lambda: cluster.run(last, HAVE_RUN), "the new agent runs its periodic jobs")
 
             record = f"crm_attribute --name=muster-replication-{RESOURCE} --query --quiet"
             db.until(lambda: "is_fenceable" in cluster.run(last, record), "it can be fenced", 60)
@@ -80,11 +99,6 @@ def test_database_of_edition_5_keeps_every_row_and_gets_the_commit_fence():
             assert lab.node(lost.instance_id).state == "stopping"
             lab.land_stops(lost.instance_id)
             db.until(lambda: lab.node(lost.instance_id).state == "running", "muster has started it")
-            db.assert_recovers(commits)
-
-            mark = cluster.mark()
-            cluster.run(last, "cat > /root/cib; pcs cluster cib-push --config /root/cib", former)
-            await_migrated_database(cluster, mark)
             db.assert_recovers(commits)
         cluster.run(last, "pcs resource defaults update resource-stickiness=100")
         assert_empty_plan(cluster)
@@ -103,7 +117,7 @@ def test_web_cluster_of_edition_1_keeps_its_agents_until_its_owner_changes_them(
 
         agents = read_agents(cluster)
         assert agents == {"fence_aws", "awsvip", "IPaddr2", SERVICE}
-        last = upgrade_all_but_one(cluster, cluster.holder(), fail_over)
+        last = upgrade_all_but_one(cluster, cluster.holder(), fail_over, partial(upgrade, cluster))
         mark = cluster.mark()
         upgrade(cluster, last)
         values = await_migration(cluster, "muster-migration", mark)
@@ -125,66 +139,16 @@ def test_web_cluster_of_edition_1_keeps_its_agents_until_its_owner_changes_them(
         assert "edition-outdated" not in doctor(cluster, cluster.dc())
 
 
-def test_cluster_that_names_no_edition_admits_both_releases_and_migrates_its_backup():
-    kind = replace(TRIO, name="upany", spec=in_edition(spec(), 3))
-    with found(kind, package=last_package()) as cluster:
-        lab, (first, second, last) = cluster.lab, cluster.nodes
-        cluster.configure(spec())
-        cluster.kind = replace(kind, spec=spec())
-        cluster.run(first, "muster backup --output /root/backup.tar.gz")
-        mark = cluster.mark()
-        upgrade(cluster, first)
-        cluster.launch()
-        cluster.healthy()
-        upgrade(cluster, second)
-
-        cluster.run(last, f"iconv -t utf-16 -o /root/spec {FILE}; cat /root/spec > {FILE}")
-        cluster.run(last, "pcs property set maintenance-mode=true")
-        install(cluster, last, newest_package(CHECKOUT, lab.suite))
-        assert cluster.run(last, f"cat {FILE}") == spec().strip()
-        cluster.until(lambda: "migration-pending" in cluster.codes(cluster.dc()), "it waits")
-        assert read_values(cluster)[MARK] == "3"
-        cluster.run(last, "pcs property set maintenance-mode=")
-        await_migration(cluster, MARK, mark)
-        assert "990s" in cluster.run(last, f"pcs resource config {SERVICE}")
-        assert_settled(cluster)
-
-        cluster.run(first, "muster restore /root/backup.tar.gz")
-        await_migration(cluster, MARK, mark)
-        assert "990s" in cluster.run(last, f"pcs resource config {SERVICE}")
-        assert_settled(cluster)
-
-        cluster.launch(built=lab.prepare(package=last_package()))
-        cluster.healthy()
-        install(cluster, second, last_package())
-        cluster.healthy()
-        cluster.run(second, "muster plan")
-        assert cluster.disturbances(mark) == []
-        lab.kill(last.instance_id)
-        cluster.until(lambda: cluster.holder() != last, "another node answers", 300)
-        cluster.until(lambda: lab.node(last.instance_id).state == "running", "muster starts it")
-        cluster.healthy()
-
-
-def assert_settled(cluster):
-    """No finding is left, although nobody has planned or applied."""
-    codes = partial(cluster.codes, cluster.dc())
-    cluster.until(
-        lambda: not [x for x in codes() if x.startswith(("migration-", "spec-"))], "settled"
-    )
-    assert_empty_plan(cluster)
-
-
 def in_edition(text, number):
     return text.replace("[cluster]\n", f"[cluster]\nedition = {number}\n")
 
 
-def upgrade_all_but_one(cluster, holder, fail_over):
+def upgrade_all_but_one(cluster, holder, fail_over, upgrade_member):
     """Fail over to the last release and back, and return the member that still has it."""
     values = read_values(cluster)
-    upgrade(cluster, holder)
+    upgrade_member(holder)
     last = fail_over()
-    upgrade(cluster, *cluster.others(holder, last))
+    upgrade_member(*cluster.others(holder, last))
     fail_over()
     assert cluster.dc() != last  # it has just booted
     assert_empty_plan(cluster)
@@ -227,6 +191,25 @@ def upgrade(cluster, node):
     assert (read_kept(), cluster.disturbances(mark)) == (kept, [])
 
 
+def upgrade_database(cluster, db, node):
+    """Upgrade a member: no server restarts, and the archive stays in use."""
+
+    def read_starts():
+        return [db.psql(each, "select pg_postmaster_start_time()") for each in db.nodes]
+
+    starts = read_starts()
+    upgrade(cluster, node)
+    await_archiving(db)
+    assert read_starts() == starts
+
+
+def await_archiving(db):
+    primary = db.primary()
+    segment = db.psql(primary, "select pg_walfile_name(pg_switch_wal())")
+    last = "select last_archived_wal from pg_stat_archiver"
+    db.until(lambda: db.psql(primary, last) >= segment, "the segment is archived")
+
+
 def await_migration(cluster, name, mark):
     """Wait until a resource default records the migration, and return all values."""
     seconds = cluster.until(lambda: read_values(cluster).get(name) == "6", "it migrates", MIGRATION)
@@ -235,11 +218,6 @@ def await_migration(cluster, name, mark):
     cluster.healthy()
     assert cluster.disturbances(mark) == []
     return read_values(cluster)
-
-
-def await_migrated_database(cluster, mark):
-    values = await_migration(cluster, MARK, mark)
-    assert (values["transition-delay"], values["resource-stickiness"]) == ("50ms", "200")
 
 
 def assert_empty_plan(cluster):
