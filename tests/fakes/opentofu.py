@@ -13,6 +13,12 @@ from muster_lab.layout import CA_CERTIFICATE
 
 MODULE = Path(__file__).resolve().parents[2] / "packaging" / "terraform"
 PLACEHOLDER_TABLE = "rtb-0123456789abcdef0"  # in the examples
+# Each run of `tofu` loads the AWS provider's whole schema, and spends half that time in Go's GC.
+FEWER_COLLECTIONS = {"GOGC": "400"}
+# The provider pauses for 10 to 60 s before it first looks at a new or deleted resource, except in
+# this mode. The released provider replays nothing: it makes the same calls, but polls without a
+# pause, which suits only a region without machines.
+NO_PAUSES = {"VCR_MODE": "REPLAY_ONLY", "VCR_PATH": os.devnull}
 
 
 def local_providers():
@@ -76,6 +82,7 @@ class Tofu:
             "TF_IN_AUTOMATION": "1",
             "TF_INPUT": "0",
             "AWS_EC2_METADATA_DISABLED": "true",
+            **FEWER_COLLECTIONS,
         }
         tofu = cls(folder, environment)
         if providers := local_providers():
@@ -103,6 +110,7 @@ class Tofu:
     def use_region(self, region):
         """Run against a fake region on loopback, as its administrator."""
         self.environment |= {**testing.environment(region), "AWS_REGION": "eu-west-1"}
+        self.environment |= FEWER_COLLECTIONS | NO_PAUSES
 
     def hide_muster(self):
         """Leave nothing but `tofu` in PATH, and return that directory."""
@@ -127,6 +135,7 @@ class Tofu:
             "AWS_CA_BUNDLE": str(CA_CERTIFICATE),
             "AWS_SHARED_CREDENTIALS_FILE": str(lab.layout.run / "credentials"),
             "AWS_REGION": "eu-west-1",
+            **FEWER_COLLECTIONS,
         }
 
     def run(self, command, *words, codes=(0,)):

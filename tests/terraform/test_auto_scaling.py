@@ -5,7 +5,7 @@ import json
 
 import pytest
 
-from fake_ec2 import State, testing
+from fake_ec2 import State
 from fake_ec2.testing import aws as aws
 from fake_ec2.testing import ca_directory as ca_directory
 from fake_ec2.testing import machines as machines
@@ -31,7 +31,7 @@ def waiting(group):
 @pytest.fixture
 async def tofu(region, tmp_path):
     made = await asyncio.to_thread(Tofu.prepared, tmp_path)
-    made.environment |= {**testing.environment(region), "AWS_REGION": "eu-west-1"}
+    made.use_region(region)
     tables = [region.estate.route_table.route_table_id]
     made.variables = {
         "name": "web",
@@ -80,7 +80,6 @@ async def test_only_a_new_machine_rolls_the_nodes(region, tofu, group):
     assert "postcondition" in refused.stderr
 
 
-@pytest.mark.soak
 async def test_runbook_reports_only_the_terminated_instances_of_its_group(region, tofu, group):
     stopped, lost, joining = waiting(group)
     for one in (stopped, lost):

@@ -6,7 +6,6 @@ import json
 import pytest
 from tests.terraform.test_recoverable_data import type_in
 
-from fake_ec2 import testing
 from fake_ec2.model import IMAGES
 from fake_ec2.testing import aws as aws
 from fake_ec2.testing import ca_directory as ca_directory
@@ -23,7 +22,7 @@ LIST, DELETE = read_recipe("reference/terraform", "Data volumes")
 
 async def test_no_change_deletes_or_detaches_a_data_volume(region, aws, tmp_path):
     tofu = await asyncio.to_thread(Tofu.prepared, tmp_path)
-    tofu.environment |= {**testing.environment(region), "AWS_REGION": "eu-west-1"}
+    tofu.use_region(region)
     tofu.variables = {
         "name": "web",
         "vpc_id": region.estate.vpc_id,

@@ -1,30 +1,23 @@
-"""The manual's commands, word for word, from a built package to a passed drill and a roll.
+"""The manual's commands, word for word, from a built package to a passed drill and a change.
 
 muster is installed outside the checkout, and the nodes boot Debian's own image.
 """
 
 import os
-import re
 import subprocess
 
 import pytest
 
 import upkeep
 from clusters import Cluster
-from grown import assert_one_cluster
 from muster.init import bundle
 from muster_bench.visits import visited
 from muster_lab.client import CHECKOUT
 from observe import wait_until
 from scaled import (
-    NEXT_IMAGE,
     denied,
-    fences,
     holders,
-    images,
-    refresh_status,
     settled,
-    uuid,
 )
 from source_tree import workstation_python
 from typed import block_with, destroy, drill_new_cluster, type_in, workstation
@@ -56,7 +49,7 @@ def age_the_holder(lab):
     upkeep.lose_address(cluster, holder, ADDRESS)
 
 
-def test_readme_ends_in_a_passed_drill_and_a_new_image_rolls_with_one_move(tmp_path):
+def test_readme_ends_in_a_passed_drill_and_apply_changes_the_running_cluster(tmp_path):
     *creation, drill = block_with("README.md", "muster init nginx")
     assert len(creation) <= 3
     programs = install(tmp_path / "venv", "wheel")
@@ -66,36 +59,16 @@ def test_readme_ends_in_a_passed_drill_and_a_new_image_rolls_with_one_move(tmp_p
         assert drill_new_cluster(lab, shell, drill) == "unproven"
         age_the_holder(lab)
 
-        old = settled(lab, timeout=120)
-        cluster, fenced_before, moves = uuid(lab), fences(lab), len(holders(lab))
-        main = shell.folder / "web/main.tf"
-        module = 'module "cluster" {'
-        main.write_text(main.read_text().replace(module, f'{module}\nimage_id = "{NEXT_IMAGE}"'))
+        cluster = Cluster(lab, settled(lab, timeout=120))
+        mark = cluster.mark()
+        with (shell.folder / "web/muster.toml").open("a") as spec:
+            spec.write("\n[resource-defaults]\nresource-stickiness = 150\n")
         type_in(shell, "tofu -chdir=web apply")
-        new = settled(lab, without=old)
-
-        assert images(lab, new) == {NEXT_IMAGE}
-        assert refresh_status(lab, "muster-web") == "Successful"
-        assert (len(lab.nodes()), fences(lab), len(holders(lab))) == (6, fenced_before, moves + 1)
-        log = lab.run(holders(lab)[-1], "journalctl", "--unit=pacemaker").stdout
-        assert re.findall(r"Result of (start|stop) operation for nginx ", log) == ["start"]
-        assert len({node.zone for node in new}) == 3
-        assert denied(lab) == set()
-        assert_one_cluster(Cluster(lab, new, cluster))
+        assert "resource-stickiness=150" in cluster.run(cluster.dc(), "pcs resource defaults")
+        assert (cluster.disturbances(mark), len(lab.nodes()), denied(lab)) == ([], 3, set())
         with visited(lab, ADDRESS) as visits:
             wait_until(lab, visits.answers, "nginx answers", 30)
 
-        assert destroy(lab, shell, "web") == set()
-
-
-@pytest.mark.soak
-def test_readme_runs_with_the_command_from_a_git_url(tmp_path):
-    *creation, drill = block_with("README.md", "muster init nginx")
-    programs = install(tmp_path / "venv", "git")
-    with workstation(tmp_path, "git", extra=["nginx"], programs=programs) as (lab, shell):
-        for command in creation:
-            type_in(shell, command)
-        assert drill_new_cluster(lab, shell, drill) == "unproven"
         assert destroy(lab, shell, "web") == set()
 
 

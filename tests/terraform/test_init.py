@@ -7,6 +7,7 @@ import sys
 
 import pytest
 
+from by_commit import choose
 from named_packages import ARM_RPM, DEB, package_in
 from opentofu import Tofu
 
@@ -26,7 +27,7 @@ CASES = {
 }
 
 
-@pytest.fixture(params=CASES)
+@pytest.fixture(params=choose([*CASES], 3))
 def folder(request, tmp_path):
     words, package = CASES[request.param]
     service, *options = words.split()

@@ -7,7 +7,6 @@ from urllib.parse import urlsplit
 import pytest
 import yaml
 
-from fake_ec2 import testing
 from fake_ec2.model import ACCOUNT
 from fake_ec2.testing import aws as aws
 from fake_ec2.testing import ca_directory as ca_directory
@@ -36,7 +35,7 @@ def resolve_s3_control(tofu):
 async def test_stock_image_is_kept_and_a_new_package_is_rolled(region, aws, tmp_path):
     package = package_in(tmp_path)
     tofu = await asyncio.to_thread(Tofu.prepared, tmp_path)
-    tofu.environment |= {**testing.environment(region), "AWS_REGION": "eu-west-1"}
+    tofu.use_region(region)
     resolve_s3_control(tofu)
     (tofu.folder / "web.toml").write_text("[auto-scaling]\nenabled = true\n")
     tofu.variables = {

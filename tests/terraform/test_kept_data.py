@@ -20,7 +20,6 @@ from fake_ec2.testing import machines as machines
 from fake_ec2.testing import region as region
 from fake_ec2.testing import timing as timing
 from guides import fenced
-from muster.init import archive
 from opentofu import Tofu
 from source_tree import ROOT
 
@@ -164,22 +163,6 @@ async def test_file_system_outlives_its_cluster_and_serves_the_next(region, tmp_
     await asyncio.to_thread(check)
 
 
-async def test_archives_bucket_outlives_destroy_and_serves_the_next_cluster(region, aws, tmp_path):
-    bucket, folder = archive.name_bucket("My_DB", "vpc-1"), tmp_path / "db"
-    folder.mkdir()
-    (folder / archive.FILE).write_text(archive.format_file("My_DB", bucket))
-    tofu = Tofu.initialized(folder, tmp_path)
-    tofu.use_region(region)
-    await asyncio.to_thread(tofu.apply)
-    template = await aws.call("cloudformation", "get_template", StackName=bucket)
-    assert cfn_lint.lint(json.dumps(template["TemplateBody"]), regions=["eu-west-1"]) == []
-    await aws.call("s3", "put_object", Bucket=bucket, Key="db/backup", Body=b"")
-    assert await asyncio.to_thread(tofu.changes) == {}
-    await asyncio.to_thread(tofu.apply, "-destroy")
-    await asyncio.to_thread(tofu.apply)
-    assert (await aws.call("s3", "list_objects_v2", Bucket=bucket))["KeyCount"] == 1
-
-
 def file_system(region, name, tags):
     created = region.efs.create({"CreationToken": name})
     created.tags.update(tags)
@@ -232,7 +215,6 @@ async def test_no_node_starts_on_a_file_system_whose_tags_were_just_moved(region
     await asyncio.to_thread(check)
 
 
-@pytest.mark.soak
 async def test_deleted_file_system_that_is_still_listed_starts_no_node(region, tmp_path):
     deleted = file_system(region, "deleted", TAGS)
     region.efs.delay_index()
@@ -260,7 +242,6 @@ async def test_deleted_file_system_that_is_still_listed_starts_no_node(region, t
     await asyncio.to_thread(check)
 
 
-@pytest.mark.soak
 async def test_no_node_starts_beside_a_file_system_that_is_not_listed_yet(region, tmp_path):
     region.efs.delay_index()
     restored = file_system(region, "restored", TAGS)
@@ -280,7 +261,6 @@ async def test_no_node_starts_beside_a_file_system_that_is_not_listed_yet(region
     await asyncio.to_thread(check)
 
 
-@pytest.mark.soak
 async def test_changed_spec_keeps_the_file_system_and_names_it(region, tmp_path):
     def check():
         cluster = Cluster(region, tmp_path, spec=on("files", "efs"))
@@ -321,7 +301,6 @@ async def test_changed_spec_keeps_the_file_system_and_names_it(region, tmp_path)
     await asyncio.to_thread(check)
 
 
-@pytest.mark.soak
 async def test_existing_file_system_is_used_and_never_changed(region, aws, tmp_path):
     given = (await aws.call("efs", "create_file_system"))["FileSystemId"]
     *served, last = region.estate.subnets.values()
@@ -379,12 +358,14 @@ async def test_shared_disk_gets_snapshots_and_is_never_left_behind_silently(regi
     assert volume in region.estate.volumes
 
 
-@pytest.mark.parametrize("unit", ["jenkins", pytest.param("shop", marks=pytest.mark.soak)])
-async def test_service_on_data_volume_is_warned_of(region, tmp_path, unit):
+async def test_service_on_data_volume_is_warned_of(region, tmp_path):
     def check():
-        resource = JENKINS | {"id": "app", "agent": f"systemd:{unit}"}
+        known, unknown = JENKINS, JENKINS | {"id": "app", "agent": "systemd:shop"}
         cluster = Cluster(region, tmp_path, data_volume={"size_gib": 1})
-        assert "the files of app stay behind" in cluster.plan(spec={"resource": [resource]})[1]
-        assert cluster.plan(spec={"resource": [resource | {"data": False}]})[1] == ""
+        warnings = cluster.plan(spec={"resource": [known, unknown]})[1]
+        assert "the files of ci stay behind" in warnings
+        assert "the files of app stay behind" in warnings
+        declared = [each | {"data": False} for each in (known, unknown)]
+        assert cluster.plan(spec={"resource": declared})[1] == ""
 
     await asyncio.to_thread(check)

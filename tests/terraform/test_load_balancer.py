@@ -30,7 +30,7 @@ TARGETS = [
 
 async def test_nodes_would_find_a_target_group_that_suits_them(region, tmp_path, monkeypatch):
     tofu = await asyncio.to_thread(Tofu.prepared, tmp_path, "examples/zone-loss")
-    tofu.environment |= {**testing.environment(region), "AWS_REGION": "eu-west-1"}
+    tofu.use_region(region)
     tofu.variables = {
         "vpc_id": region.estate.vpc_id,
         "subnet_ids": [*region.estate.subnets],

@@ -6,19 +6,21 @@ import json
 import pytest
 from moto.secretsmanager.models import secretsmanager_backends
 
-from fake_ec2 import testing
 from fake_ec2.model import ACCOUNT, IMAGES
 from fake_ec2.testing import aws as aws
 from fake_ec2.testing import ca_directory as ca_directory
 from fake_ec2.testing import machines as machines
 from fake_ec2.testing import region as region
 from fake_ec2.testing import timing as timing
+from guides import read_recipe
 from opentofu import Tofu
+from typed import type_in
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(1500)]
 
 ADDRESS, SECRET = "127.10.0.100", {"SecretId": "musterd/web"}
 VERSION = "module.cluster.aws_secretsmanager_secret_version.token[0]"
+_, _, REPLACE, _ = read_recipe("reference/replacing-nodes", "With Terraform")
 
 
 @pytest.fixture
@@ -26,12 +28,12 @@ async def tofu(region, aws, tmp_path):
     subnet = next(iter(region.estate.subnets))
     await aws.ec2("modify_subnet_attribute", SubnetId=subnet, MapPublicIpOnLaunch={"Value": True})
     made = await asyncio.to_thread(Tofu.prepared, tmp_path, "examples/one-subnet")
-    made.environment |= {**testing.environment(region), "AWS_REGION": "eu-west-1"}
+    made.use_region(region)
     made.variables = {"subnet_id": subnet, "image_id": IMAGES[0].image_id, "address": ADDRESS}
     return made
 
 
-async def test_fenced_holder_of_the_elastic_ip_still_reaches_aws(tofu, region, aws):
+async def test_fenced_holder_of_elastic_ip_reaches_aws_and_a_node_is_replaced(tofu, region, aws):
     await asyncio.to_thread(tofu.apply)
     holder = (await region.settled(region.describe()[0].instance_id)).instance_id
     place = {"NetworkInterfaceId": region.estate.instance(holder).interface.interface_id}
@@ -45,6 +47,10 @@ async def test_fenced_holder_of_the_elastic_ip_still_reaches_aws(tofu, region, a
     services = ("ec2", "secretsmanager", "monitoring", "ssm", "ssmmessages", "autoscaling")
     assert [each for each in services if not region.estate.internet.reaches(holder, each)] == []
     assert await asyncio.to_thread(tofu.changes) == {}
+
+    tofu.environment["TF_INPUT"] = "1"
+    await asyncio.to_thread(type_in, tofu, REPLACE)
+    assert sorted(one.alive for one in region.estate.instances.values()) == [False, *[True] * 3]
 
 
 async def rotate(aws):
@@ -68,7 +74,6 @@ async def test_apply_keeps_a_rotated_token(tofu, aws):
     ] == "drop"
 
 
-@pytest.mark.soak
 async def test_version_without_the_label_is_kept_and_reported(tofu, aws):
     """A state whose version never had the label, after a rotation."""
     await asyncio.to_thread(tofu.apply, f"-target={VERSION}")

@@ -16,20 +16,34 @@ pytestmark = pytest.mark.long
 
 _, CREATE = read_recipe("reference/auto-scaling", "A group of your own")
 [REFRESH] = read_recipe("reference/auto-scaling", "A new image")
+[REPLACE] = read_recipe("replacing-nodes", "Replace one node")
 
 
-async def test_refresh_launches_one_successor_before_a_node_leaves(region, aws):
-    def template(image):
-        return {"LaunchTemplateName": "web", "LaunchTemplateData": {"ImageId": image}}
+def template(image):
+    return {"LaunchTemplateName": "web", "LaunchTemplateData": {"ImageId": image}}
 
+
+@pytest.fixture
+async def group(region, aws):
     made = (await aws.ec2("create_launch_template", **template(IMAGE)))["LaunchTemplate"]
     subnets = ",".join(region.estate.subnets)
     await type_in(region, CREATE, TEMPLATE=made["LaunchTemplateId"], SUBNETS=subnets)
     group = region.auto_scaling.groups["web"]
     await until(lambda: len(waiting(group)) == 3)
-    for one in (old := waiting(group)):
+    for one in waiting(group):
         region.auto_scaling.complete(group, one, "muster-joined", "CONTINUE")
+    return group
 
+
+async def test_replaced_node_waits_while_its_successor_is_launched(region, group):
+    old = next(iter(group.members.values()))
+    await type_in(region, REPLACE, INSTANCE=old.instance_id)
+    await until(lambda: waiting(group) and old.state == "Terminating:Wait")
+    assert len(group.members) == 4
+
+
+async def test_refresh_launches_one_successor_before_a_node_leaves(region, aws, group):
+    old = [*group.members.values()]
     await aws.ec2("create_launch_template_version", **template(NEXT_IMAGE))
     await type_in(region, REFRESH)
     await until(lambda: waiting(group))

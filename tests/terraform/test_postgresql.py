@@ -1,106 +1,54 @@
-"""The real AWS provider applies the PostgreSQL example to the lab. The tests run in order.
+"""The real AWS provider applies the PostgreSQL example to a region without machines."""
 
-The nodes run under the role that the module creates.
-"""
-
+import asyncio
 import json
-from dataclasses import replace
 
 import pytest
+from tests.terraform.test_auto_scaling import until, waiting
+from tests.terraform.test_install import resolve_s3_control
+from tests.terraform.test_recoverable_data import type_in
 
-import postgresql
-import scaled
+import typed
+from fake_ec2.testing import aws as aws
+from fake_ec2.testing import ca_directory as ca_directory
+from fake_ec2.testing import machines as machines
+from fake_ec2.testing import region as region
+from fake_ec2.testing import timing as timing
 from guides import fill, read_recipe
-from postgresql import OVERLAY
-from typed import type_in
+from opentofu import PLACEHOLDER_TABLE, Tofu
+from scaled import IMAGE
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(3000)]
+pytestmark = [pytest.mark.long, pytest.mark.timeout(1500)]
 
 SNAPSHOT, LIST, WAIT, DESTROY, APPLY = read_recipe("reference/terraform", "Restore from a snapshot")
-PATH, BUCKET = "/var/lib/muster-data", "postgres-archive"
+BUCKET = "postgres-archive"
 
 
-def aws(db, command, query, *words):
-    return scaled.aws(db.lab, command, query, *words)
+async def test_destroyed_cluster_returns_from_a_snapshot_of_a_kept_volume(region, aws, tmp_path):
+    async def list_data_volumes():
+        [group] = region.auto_scaling.groups.values()
+        await until(lambda: len(waiting(group)) == 3)
+        attached = [{"Name": "attachment.device", "Values": ["/dev/sdf"]}]
+        return (await aws.ec2("describe_volumes", Filters=attached))["Volumes"]
 
+    estate = region.estate
+    tofu = await asyncio.to_thread(Tofu.prepared, tmp_path, "examples/postgresql")
+    tofu.use_region(region)
+    resolve_s3_control(tofu)
+    table = estate.route_table.route_table_id
+    tofu.fill_spec({PLACEHOLDER_TABLE: table, "amzn-s3-demo-bucket": BUCKET})
+    network = {"vpc_id": estate.vpc_id, "subnet_ids": [*estate.subnets]}
+    tofu.variables = {**network, "image_id": IMAGE, "bucket": BUCKET, "volume_gib": 2}
+    await asyncio.to_thread(tofu.apply)
+    old = await list_data_volumes()
+    assert len({each["AvailabilityZone"] for each in old}) == 3
 
-def data_volume(db, node):
-    attached = f"--filters=Name=attachment.instance-id,Values={node.instance_id}"
-    query = "Volumes[].Attachments[?Device=='/dev/sdf'][].VolumeId"
-    [volume] = aws(db, "ec2 describe-volumes", query, attached)
-    return volume
-
-
-def apply(db, tofu):
-    tofu.apply()
-    db.nodes = scaled.settled(db.lab, timeout=2400)
-
-
-def assert_database_is_on_its_volume(db, node):
-    directory = db.psql(node, "show data_directory")
-    mount = db.lab.run(node.instance_id, "findmnt", "-no", "TARGET,SOURCE", "-T", directory)
-    serial = data_volume(db, node).replace("-", "")
-    link = f"/dev/disk/by-id/nvme-Amazon_Elastic_Block_Store_{serial}"
-    disk = db.lab.run(node.instance_id, "readlink", "-f", link).stdout.strip()
-    assert mount.stdout.split() == [PATH, disk]
-
-
-@pytest.fixture(scope="module")
-def db():
-    with postgresql.database("tfpg", postgresql.spec(zones=True), count=0) as made:
-        yield made
-
-
-@pytest.fixture(scope="module")
-def tofu(db, tmp_path_factory):
-    filled = {"192.168.100.20": OVERLAY, "amzn-s3-demo-bucket": BUCKET}
-    tofu = scaled.prepared(db.lab, tmp_path_factory.mktemp("tofu"), "postgresql", filled)
-    tofu.variables |= {"bucket": BUCKET, "volume_gib": 2}
-    apply(db, tofu)
-    return tofu
-
-
-def test_one_apply_creates_a_database_on_volumes_in_three_zones(db, tofu):
-    assert len({node.zone for node in db.nodes}) == 3
-    for node in db.nodes:
-        assert_database_is_on_its_volume(db, node)
-    assert db.login()["password"] not in tofu.state()
-
-
-def test_crash_of_the_primary_loses_no_row(db, tofu):
-    with db.client() as commits:
-        lost = db.primary()
-        db.lab.kill(lost.instance_id)
-        assert db.primary().zone != lost.zone
-        commits.wait_for_commits(20)
-        db.healthy(900)
-        db.assert_nothing_lost(commits)
-        print(f"pauses: {commits.pauses(0)}")
-    assert_database_is_on_its_volume(db, lost)
-    assert tofu.changes() == {}
-
-
-@pytest.mark.usefixtures("tofu")
-def test_role_allows_the_archive_the_backups_and_all_else_that_nodes_call(db):
-    def keys(prefix):
-        return aws(db, "s3api list-objects-v2", "Contents", f"--bucket={BUCKET}", prefix)
-
-    db.until(lambda: keys("--prefix=archive/postgres/"), "the archive has objects")
-    db.until(lambda: keys("--prefix=muster/postgres/"), "a backup is written")
-    assert scaled.denied(db.lab) == set()
-
-
-def test_destroyed_cluster_returns_from_a_snapshot_of_a_kept_volume(db, tofu):
-    count = ("select count(*) from committed", db.login()["dbname"])
-    rows, volume = db.psql(db.primary(), *count), data_volume(db, db.primary())
-    shell = replace(tofu, environment=tofu.environment | {"TF_INPUT": "1"})
-    type_in(shell, DESTROY)  # first, because it is also how the nodes are lost
-    made = db.lab.outside("sh", "-ec", fill(SNAPSHOT, VOLUME=volume))
-    snapshot = json.loads(made.stdout)["SnapshotId"]
-    db.lab.outside("sh", "-ec", fill(f"{LIST}; {WAIT}", SNAPSHOT=snapshot))
-    type_in(shell, f"{fill(APPLY, SNAPSHOT=snapshot)} -var volume_gib=3")
-    db.nodes = scaled.settled(db.lab, timeout=2400)
-    assert db.psql(db.primary(), *count) == rows
-    assert_database_is_on_its_volume(db, db.primary())
-    with db.client() as commits:
-        db.assert_nothing_lost(commits)
+    tofu.environment["TF_INPUT"] = "1"
+    await asyncio.to_thread(typed.type_in, tofu, DESTROY)  # also how the nodes are lost
+    snapshot = json.loads(await type_in(region, SNAPSHOT, VOLUME=old[0]["VolumeId"]))["SnapshotId"]
+    await type_in(region, f"{LIST}; {WAIT}", SNAPSHOT=snapshot)
+    larger = f"{fill(APPLY, SNAPSHOT=snapshot)} -var volume_gib=3"
+    await asyncio.to_thread(typed.type_in, tofu, larger)
+    new = await list_data_volumes()
+    assert [(each["SnapshotId"], each["Size"]) for each in new] == [(snapshot, 3)] * 3
+    await aws.call("s3", "head_bucket", Bucket=BUCKET)

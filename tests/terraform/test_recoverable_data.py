@@ -9,6 +9,7 @@ import subprocess
 from datetime import timedelta
 
 import pytest
+from cfnlint import api as cfn_lint
 from tests.terraform.test_kept_data import Cluster, on, restore_as_in_the_manual
 
 import aws_cli
@@ -115,7 +116,7 @@ async def leave_behind(aws, name):
     await aws.call("secretsmanager", "create_secret", Name=f"muster/{name}/db", SecretString="{}")
 
 
-async def test_second_trial_starts_empty_while_its_bucket_is_still_listed(
+async def test_archives_bucket_outlives_destroy_until_the_recipe_deletes_all(
     region, aws, running, tmp_path
 ):
     bucket, folder, estate = archive.name_bucket("db", "vpc-1"), tmp_path / "db", region.estate
@@ -124,9 +125,16 @@ async def test_second_trial_starts_empty_while_its_bucket_is_still_listed(
     tofu = Tofu.initialized(folder, tmp_path)
     tofu.use_region(region)
     await asyncio.to_thread(tofu.apply)
+    template = await aws.call("cloudformation", "get_template", StackName=bucket)
+    assert cfn_lint.lint(json.dumps(template["TemplateBody"]), regions=["eu-west-1"]) == []
     for number in range(205):  # more than one request deletes
         await aws.call("s3", "put_object", Bucket=bucket, Key=f"db/{number % 100}", Body=b"")
     await aws.call("s3", "delete_object", Bucket=bucket, Key="db/1")
+    assert await asyncio.to_thread(tofu.changes) == {}
+    await asyncio.to_thread(tofu.apply, "-destroy")
+    await asyncio.to_thread(tofu.apply)
+    assert (await aws.call("s3", "list_objects_v2", Bucket=bucket))["KeyCount"] == 99
+
     await leave_behind(aws, "db2")
     others = [*estate.volumes, *estate.snapshots, *estate.file_systems]
     await leave_behind(aws, "db")
@@ -145,5 +153,5 @@ async def test_second_trial_starts_empty_while_its_bucket_is_still_listed(
     secrets = await aws.call("secretsmanager", "list_secrets", IncludePlannedDeletion=True)
     assert [each["Name"] for each in secrets["SecretList"]] == ["muster/db2/db"]
 
-    await asyncio.to_thread(tofu.apply)
+    await asyncio.to_thread(tofu.apply)  # while the tagging API still lists the bucket
     assert (await aws.call("s3", "list_objects_v2", Bucket=bucket))["KeyCount"] == 0

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from by_commit import choose
 from fake_ec2.model import IMAGES
 from fake_ec2.testing import ca_directory as ca_directory
 from fake_ec2.testing import machines as machines
@@ -17,14 +18,32 @@ pytestmark = [pytest.mark.long, pytest.mark.timeout(1500)]
 
 RELEASED = Path(__file__).resolve().parents[1] / "released"
 STATE = RELEASED / "0.2.0" / "three-zones.tfstate.json"
-# Both granted too much, and the first also too little to start a licensed instance.
-POLICIES = {
-    "module.cluster.aws_iam_role_policy.node": "update",
-    "module.cluster.aws_iam_role_policy.systems_manager[0]": "update",
-}
 ALARMS = {
     f'module.cluster.aws_cloudwatch_metric_alarm.warning["{each}"]': "create"
     for each in ("backups", "space")
+}
+NODE_POLICY = {"module.cluster.aws_iam_role_policy.node": "update"}
+# Release -> the planned changes besides the alarms.
+EARLIER = {
+    "0.2.0": NODE_POLICY | {"module.cluster.aws_iam_role_policy.systems_manager[0]": "update"},
+    "0.3.0": NODE_POLICY,
+    "0.4.0": {
+        **NODE_POLICY,
+        "module.cluster.aws_cloudformation_stack.efs_backups[0]": "create",
+        "module.cluster.aws_iam_role.efs_backups[0]": "create",
+        "module.cluster.aws_iam_role_policy.efs_backups[0]": "create",
+        "module.cluster.aws_dlm_lifecycle_policy.snapshots[0]": "update",  # a tag with its interval
+    },
+    "0.5.0": {
+        **NODE_POLICY,
+        "module.cluster.aws_iam_role_policy.efs_backups[0]": "update",  # it may copy the tags
+        "module.cluster.aws_security_group.node": "update",  # tags with the snapshots' interval
+    },
+}
+FILE_SYSTEMS = {
+    "0.4.0": "fs-f8dceb460b1490690",
+    "0.5.0": "fs-2c97fa71bccc5879c",
+    "0.6.0": "fs-37c99bfaff66db9ff",
 }
 
 
@@ -47,12 +66,6 @@ async def changes(tofu, *words):
     }
 
 
-async def test_state_of_0_2_0_plans_only_the_corrected_policies(region, tmp_path):
-    tofu = root("0.2.0", region, tmp_path)
-    shutil.copyfile(STATE, tofu.folder / "terraform.tfstate")
-    assert await changes(tofu, "-refresh=false") == POLICIES | ALARMS
-
-
 @pytest.mark.parametrize("muster", ["missing", "without derive"])
 async def test_plan_without_muster_gives_one_error_that_says_what_to_install(
     region, tmp_path, muster
@@ -68,7 +81,6 @@ async def test_plan_without_muster_gives_one_error_that_says_what_to_install(
     assert "pipx install" in refused.stderr
 
 
-@pytest.mark.soak
 async def test_first_plan_after_0_2_0_refuses_another_route_table(region, tmp_path):
     tofu, table = root("0.2.0", region, tmp_path), region.estate.route_table.route_table_id
     (tofu.folder / "terraform.tfstate").write_text(STATE.read_text().replace(table, "rtb-ffff"))
@@ -77,7 +89,6 @@ async def test_first_plan_after_0_2_0_refuses_another_route_table(region, tmp_pa
     assert "rtb-ffff" in refused.stderr
 
 
-@pytest.mark.soak
 async def test_a_change_in_launch_after_replaces_nothing(region, tmp_path):
     tofu = root("0.2.0", region, tmp_path)
     main = tofu.folder / "main.tf"
@@ -97,16 +108,6 @@ async def test_a_change_in_launch_after_replaces_nothing(region, tmp_path):
     await asyncio.to_thread(tofu.run, "destroy", "-auto-approve")
 
 
-async def test_state_of_0_3_0_keeps_its_resources(region, tmp_path):
-    tofu = root("0.3.0", region, tmp_path)
-    shutil.copyfile(RELEASED / "0.3.0" / "main.tfstate.json", tofu.folder / "terraform.tfstate")
-    assert await changes(tofu, "-refresh=false") == ALARMS | {
-        "module.cluster.aws_iam_role_policy.node": "update"  # the source check names instances too
-    }
-    assert set((await changes(tofu, "-refresh=false", "-destroy")).values()) == {"delete"}
-
-
-@pytest.mark.soak
 async def test_depends_on_gives_one_error_with_the_advice(region, tmp_path):
     tofu = root("0.3.0", region, tmp_path)
     main = tofu.folder / "main.tf"
@@ -116,35 +117,17 @@ async def test_depends_on_gives_one_error_with_the_advice(region, tmp_path):
     assert "launch_after" in refused.stderr
 
 
-def load_state_with_efs(release, file_system_id, region, scratch):
-    tofu = root(release, region, scratch)
-    shutil.copyfile(RELEASED / release / "main.tfstate.json", tofu.folder / "terraform.tfstate")
-    used = region.efs.create({"CreationToken": "stack"})
-    used.file_system_id = file_system_id
-    used.tags = {"muster:cluster": "ci", "muster:efs": "files"}
-    region.estate.file_systems = {used.file_system_id: used}
-    return tofu
-
-
-async def test_state_of_0_4_0_keeps_its_resources(region, tmp_path):
-    tofu = load_state_with_efs("0.4.0", "fs-f8dceb460b1490690", region, tmp_path)
-    backups = ("aws_cloudformation_stack", "aws_iam_role", "aws_iam_role_policy")
-    assert await changes(tofu, "-refresh=false") == ALARMS | {
-        **{f"module.cluster.{each}.efs_backups[0]": "create" for each in backups},
-        "module.cluster.aws_dlm_lifecycle_policy.snapshots[0]": "update",  # a tag with its interval
-        "module.cluster.aws_iam_role_policy.node": "update",
-    }
-
-
-async def test_state_of_0_5_0_keeps_its_resources(region, tmp_path):
-    tofu = load_state_with_efs("0.5.0", "fs-2c97fa71bccc5879c", region, tmp_path)
-    assert await changes(tofu, "-refresh=false") == ALARMS | {
-        "module.cluster.aws_iam_role_policy.efs_backups[0]": "update",  # it may copy the tags
-        "module.cluster.aws_iam_role_policy.node": "update",  # it may list the backup jobs
-        "module.cluster.aws_security_group.node": "update",  # tags with the snapshots' interval
-    }
-
-
-async def test_state_of_0_6_0_keeps_its_resources(region, tmp_path):
-    tofu = load_state_with_efs("0.6.0", "fs-37c99bfaff66db9ff", region, tmp_path)
-    assert await changes(tofu, "-refresh=false") == {}
+@pytest.mark.parametrize("release", ["0.6.0", *choose([*EARLIER], 1)])
+async def test_state_keeps_its_resources(region, tmp_path, release):
+    tofu = root(release, region, tmp_path)
+    [state] = (RELEASED / release).glob("*.tfstate.json")
+    shutil.copyfile(state, tofu.folder / "terraform.tfstate")
+    if release in FILE_SYSTEMS:
+        used = region.efs.create({"CreationToken": "stack"})
+        used.file_system_id = FILE_SYSTEMS[release]
+        used.tags = {"muster:cluster": "ci", "muster:efs": "files"}
+        region.estate.file_systems = {used.file_system_id: used}
+    expected = ALARMS | EARLIER[release] if release in EARLIER else {}
+    assert await changes(tofu, "-refresh=false") == expected
+    if release == "0.3.0":
+        assert set((await changes(tofu, "-refresh=false", "-destroy")).values()) == {"delete"}

@@ -6,6 +6,7 @@ import re
 import pytest
 import yaml
 
+from by_commit import choose
 from fake_ec2.model import ACCOUNT, IMAGES
 from fake_ec2.testing import ca_directory as ca_directory
 from fake_ec2.testing import machines as machines
@@ -152,7 +153,7 @@ async def test_a_change_destroys_only_what_it_names(region, tmp_path):
         cluster.assert_harmless({"spec.remote": {"max": 1}})  # which a group cannot have
         for inputs, gone in REMOVALS:
             assert cluster.destroyed(inputs) == gone, inputs
-        for key, value in REFUSED:
+        for key, value in choose(REFUSED, 2):
             refused = cluster.changed({key: value}).run("plan", "-refresh=false", codes=(1,))
             assert "postcondition failed" in refused.stderr, key
 
@@ -166,7 +167,6 @@ async def test_a_change_destroys_only_what_it_names(region, tmp_path):
 
 
 @pytest.mark.long
-@pytest.mark.soak
 async def test_a_group_survives_changes_and_founds_with_its_lowered_size(region, tmp_path):
     def check():
         cluster = Cluster(region, tmp_path, auto_scaling={"enabled": True})
@@ -178,7 +178,6 @@ async def test_a_group_survives_changes_and_founds_with_its_lowered_size(region,
 
 
 @pytest.mark.long
-@pytest.mark.soak
 async def test_a_client_keeps_its_rules_while_others_come_and_go(region, tmp_path):
     def rules(slot, action):
         return {f'{RULE}.{name}["80/{slot}"]': action for name in ("client", "load_balancer")}

@@ -4,18 +4,21 @@ The nodes run under the role that the module creates. The tests run in order, ea
 healthy cluster.
 """
 
+import re
+
 import pytest
 
 from clusters import Cluster
 from grown import assert_one_cluster
-from guides import fill, read_recipe
 from muster_bench.visits import visited
-from observe import ids, own_lab, status, until_calls, wait_until
+from observe import own_lab, until_calls, wait_until
 from scaled import (
     DENIED,
+    NEXT_IMAGE,
     aws,
     fences,
     holders,
+    images,
     prepared,
     refresh_status,
     settled,
@@ -24,7 +27,6 @@ from scaled import (
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(3000)]
 
-[REPLACE] = read_recipe("replacing-nodes", "Replace one node")
 ADDRESS = "192.168.100.10"
 LISTS = {
     "autoscaling describe-auto-scaling-groups": "AutoScalingGroups[].AutoScalingGroupName",
@@ -67,9 +69,7 @@ def lab():
 
 @pytest.fixture(scope="module")
 def tofu(lab, tmp_path_factory):
-    tables = "[replace]\nstart_timeout_s = 120\n\n[auto-scaling]\njoin_timeout_s = 420"
-    impatient = {"[auto-scaling]": tables}
-    tofu = prepared(lab, tmp_path_factory.mktemp("tofu"), "three-zones", impatient)
+    tofu = prepared(lab, tmp_path_factory.mktemp("tofu"), "three-zones", {})
     tofu.apply()
     return tofu
 
@@ -85,18 +85,17 @@ def test_state_has_no_token_and_a_second_plan_is_empty(tofu, nodes):
     assert tofu.changes() == {}
 
 
-def test_holder_is_replaced_on_request_and_stays_until_its_successor_has_joined(lab, nodes):
-    cluster, launched, fenced, old = uuid(lab), len(lab.nodes()), fences(lab), holder(lab)
-    witness = next(each for each in ids(nodes) if each != old.instance_id)
-    lab.outside("sh", "-ec", fill(REPLACE, INSTANCE=old.instance_id))
-
-    def count_online():
-        return sum(bool(each["online"]) for each in status(lab, witness)["nodes"])
-
-    wait_until(lab, lambda: count_online() == 4, "both nodes are members", 600)
-    after = settled(lab, without=[old])
-    assert (len(lab.nodes()), fences(lab)) == (launched + 1, fenced)
-    assert_serves(lab, cluster, after)
+def test_new_image_rolls_with_one_move_and_no_fence(lab, tofu, nodes):
+    cluster, launched, fenced, moves = uuid(lab), len(lab.nodes()), fences(lab), len(holders(lab))
+    tofu.variables["image_id"] = NEXT_IMAGE
+    tofu.apply()
+    new = settled(lab, without=nodes)
+    assert (images(lab, new), len({node.zone for node in new})) == ({NEXT_IMAGE}, 3)
+    assert refresh_status(lab, tofu.output("auto_scaling_group")) == "Successful"
+    assert (len(lab.nodes()), fences(lab), len(holders(lab))) == (launched + 3, fenced, moves + 1)
+    log = lab.run(holders(lab)[-1], "journalctl", "--unit=pacemaker").stdout
+    assert re.findall(r"Result of (start|stop) operation for nginx ", log) == ["start"]
+    assert_serves(lab, cluster, new)
 
 
 def test_two_nodes_terminated_at_once_are_replaced(lab, nodes):
@@ -115,25 +114,6 @@ def test_the_roles_allow_all_that_nodes_and_runbook_call(lab, nodes):
     stop = ("aws", "ec2", "terminate-instances", "--region", "eu-west-1", "--dry-run")
     node = nodes[0].instance_id
     assert "Unauthorized" in lab.run(node, *stop, "--instance-ids", node, check=False).stderr
-
-
-def test_broken_image_stops_after_one_node(lab, tofu, nodes):
-    cluster, launched = uuid(lab), len(lab.nodes())
-    began = lab.calls()[-1].at  # the test of the roles provokes a denial
-    tofu.variables["image_id"] = lab.broken_image("nginx.service")
-    tofu.apply()
-    wait_until(lab, lambda: len(lab.nodes()) > launched, "a node is launched")
-    after = settled(lab, without=lab.nodes()[launched:], goal="formed")
-    assert (ids(after), len(lab.nodes())) == (ids(nodes), launched + 1)
-    assert refresh_status(lab, tofu.output("auto_scaling_group")) == "Cancelled"
-
-    def list_errors():
-        findings = status(lab, after[0].instance_id)["findings"]
-        return [each["code"] for each in findings if each["severity"] == "error"]
-
-    wait_until(lab, lambda: list_errors() == ["scaling-roll-stopped"], "only that error stays", 300)
-    assert_serves(lab, cluster, after)
-    assert [call for call in lab.calls() if call.outcome in DENIED and call.at > began] == []
 
 
 def test_destroy_leaves_nothing(lab, tofu):

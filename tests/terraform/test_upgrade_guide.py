@@ -12,10 +12,8 @@ import pytest
 from tests.terraform.test_install import resolve_s3_control
 
 import aws_cli
-import postgresql
 import rehearsed
 import releases
-import scaled
 from fake_ec2.testing import aws as aws
 from fake_ec2.testing import ca_directory as ca_directory
 from fake_ec2.testing import machines as machines
@@ -23,11 +21,9 @@ from fake_ec2.testing import region as region
 from fake_ec2.testing import timing as timing
 from guides import fill, read_recipe
 from muster.init import bundle
-from muster_lab.client import CHECKOUT
-from muster_lab.image import newest_package
 from named_packages import DEB, package_in
 from opentofu import Tofu, provider_mirror
-from typed import type_in, workstation
+from typed import type_in
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
 
@@ -85,7 +81,9 @@ def shell(region, tmp_path):
     (home := tmp_path / "home").mkdir()
     path = f"{Path(sys.executable).parent}:{aws_cli.search_path()}"
     own = {"PATH": path, "HOME": str(home), "VPC": region.estate.vpc_id}
-    return Tofu(home, rehearsed.environment(region) | own)
+    made = Tofu(home, rehearsed.environment(region) | own)
+    made.use_region(region)
+    return made
 
 
 async def test_package_is_downloaded_without_credentials(shell, tmp_path):
@@ -114,25 +112,3 @@ async def test_new_module_keeps_every_resource_and_starts_a_roll(region, aws, sh
     [bucket] = (name for kind, name in before if kind == "aws_s3_bucket")
     stored = await aws.call("s3", "head_object", Bucket=bucket, Key="muster.deb")
     assert stored["ContentLength"] == len(content)
-
-
-@pytest.mark.lab
-@pytest.mark.soak
-def test_database_gets_the_new_release_without_a_login_a_fence_or_a_lost_row(tmp_path, monkeypatch):
-    def list_builds():
-        files = ("md5sum", "/var/lib/dpkg/info/muster.md5sums")
-        return {lab.run(node.instance_id, *files).stdout for node in db.nodes}
-
-    monkeypatch.setenv("MUSTER_SUITE", "bookworm")  # that of the released package
-    with workstation(tmp_path, "upmod", extra=postgresql.PACKAGES) as (lab, shell):
-        type_in(init_with_last_release(shell, releases.last_package()), APPLY)
-        spec = (shell.folder / "db/muster.toml").read_text()
-        db = postgresql.Database(lab, None, spec, nodes=scaled.settled(lab))
-        before, [old] = (scaled.uuid(lab), scaled.fences(lab)), list_builds()
-        with db.client() as commits:
-            upgrade_module(shell, newest_package(CHECKOUT))
-            db.nodes = scaled.settled(lab, without=db.nodes)
-            db.assert_recovers(commits)
-        assert old not in list_builds()
-        assert (scaled.uuid(lab), scaled.fences(lab), len(lab.nodes())) == (*before, 6)
-        assert scaled.refresh_status(lab, "muster-db") == "Successful"

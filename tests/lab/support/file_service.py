@@ -64,8 +64,6 @@ ExecStart=/usr/bin/python3 /usr/local/bin/files
 WantedBy=multi-user.target
 END
 """
-# Like a package, it leaves files in the directory, and the unit enabled and running.
-INSTALL = f"{UNPACK}systemctl enable --now {UNIT}\n"
 
 
 def storing(lab, host):

@@ -89,8 +89,8 @@ def _assert_cloud_init_succeeded(lab, node):
         assert all("cloud-config failed schema validation" in each for each in warnings), warnings
 
 
-def drill_new_cluster(lab, shell, command):
-    """Check the nodes in three zones, type a drill, and return its result for the data."""
+def check_new_cluster(lab):
+    """Assert that nodes in three zones have installed themselves, and doctor has no warning."""
     assert len({node.zone for node in members(lab)}) == 3
     for node in (each.instance_id for each in members(lab)):
         lab.run(node, "systemctl", "is-active", AGENT_UNIT)
@@ -100,6 +100,10 @@ def drill_new_cluster(lab, shell, command):
         assert [each for each in checks if each["outcome"] == "warning"] == []
     assert denied(lab) == set()
 
+
+def drill_new_cluster(lab, shell, command):
+    """Check the nodes, type a drill, and return its result for the data."""
+    check_new_cluster(lab)
     type_in(shell, command)
     [file] = shell.folder.glob("muster-drill-*.json")
     report = json.loads(file.read_text())

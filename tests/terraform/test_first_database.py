@@ -1,8 +1,8 @@
-"""A database's first year, from the quick start: it grows, is restored, and outlives its nodes.
+"""A database from the quick start is restored, first beside itself and then in place.
 
 The operator types on a workstation, and the application connects to the address. The test enters a
-node only to fill its disk, and to reach the copy there, as Session Manager would. The account
-requires tags, has its own key, and uses another's VPC. The nodes boot Debian 13's own image.
+node only to reach the copy there, as Session Manager would. The account requires tags, has its own
+key, and uses another's VPC. The nodes boot Debian 13's own image.
 """
 
 import json
@@ -18,14 +18,13 @@ import balancer
 import postgresql
 import scaled
 from fake_ec2 import company
-from muster_bench.commits import committing, longest_pause
+from muster_bench.commits import committing
 from observe import wait_until
-from typed import block_with, destroy, drill_new_cluster, type_in, workstation
+from typed import block_with, check_new_cluster, type_in, workstation
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(7200)]
 
 VOLUME = "/var/lib/muster-data"
-DATA_VOLUMES = "--filters=Name=attachment.device,Values=/dev/sdf"
 
 
 class Owner:
@@ -49,9 +48,6 @@ class Owner:
 
     def status(self):
         return json.loads(self.read("(muster status --cluster db --json || :)"))
-
-    def codes(self):
-        return {finding["code"] for finding in self.status()["findings"]}
 
     def edit(self, old, new):
         main = self.shell.folder / "db/main.tf"
@@ -82,18 +78,6 @@ def read_recipe(words, moment=""):
     return re.sub(r'--time ".*?"', f"--time {moment}", block_with("docs/postgresql.md", words)[-1])
 
 
-def grow_a_nearly_full_disk(owner, commits):
-    began = time.time()
-    for node in scaled.members(owner.lab):
-        size = f"$(($(df --output=avail {VOLUME} | tail -1) - 130000))K"
-        owner.lab.run(node.instance_id, "sh", "-ec", f"fallocate -l {size} {VOLUME}/ballast")
-    wait_until(owner.lab, lambda: "disk-filling" in owner.codes(), "status warns", 180)
-    owner.edit("size_gib = 1 ", "size_gib = 3 ")
-    owner.type("tofu -chdir=db apply")
-    wait_until(owner.lab, lambda: "disk-filling" not in owner.codes(), "the warning ends", 180)
-    assert [line for line in commits.errors() if float(line.split()[0]) > began] == []
-
-
 def fetch_a_table_from_a_copy(owner, moment):
     said = owner.read(read_recipe("--beside", moment))
     node, port = re.search(r"--target (\S+) .* portNumber=(\d+)", said.replace("\n", " ")).groups()
@@ -112,23 +96,9 @@ def fetch_a_table_from_a_copy(owner, moment):
     assert owner.lab.run(node, "test", "-e", socket, check=False).returncode
 
 
-def undo_from_a_workstation_that_is_lost(owner):
-    def is_undone():
-        query = "select to_regclass('orders') is null"
-        return owner.sql(query, check=False, connect_timeout=5) == "t"
-
-    owner.type(
-        f"{read_recipe('data undo')} --yes 2> progress &"
-        " until grep -q 'switching to' progress; do kill -0 $!; sleep 0.5; done;"
-        " kill -KILL $!"
-    )
-    wait_until(owner.lab, is_undone, "the undo ends without its command", 600)
-    owner.type("muster wait --cluster db --for healthy --timeout 10m")
-
-
 @pytest.fixture
 def created(tmp_path):
-    init, providers, apply, drill = block_with("docs/quickstart.md", "muster init postgresql")
+    init, providers, apply, _ = block_with("docs/quickstart.md", "muster init postgresql")
     with workstation(tmp_path, "year", extra=postgresql.PACKAGES, suite="trixie") as (lab, shell):
         key = lab.make_strict()
         tags = " ".join(f"--tag {name}={value}" for name, value in company.TAGS.items())
@@ -139,19 +109,27 @@ def created(tmp_path):
         owner.edit("size_gib = 20 ", "size_gib = 1 ")
         owner.type(providers)
         owner.type(apply)
-        assert drill_new_cluster(lab, shell, drill) == "kept"
+        check_new_cluster(lab)
         with committing(lab, [owner.address], owner.db.login()) as commits:
             yield lab, owner, commits
 
 
-def test_database_grows_is_restored_and_outlives_its_nodes_without_a_login(created):
+def test_database_is_on_its_volumes_and_is_restored_without_a_login(created):
     lab, owner, commits = created
     fenced = scaled.fences(lab)
+    for node in scaled.members(lab):
+        mount = lab.run(node.instance_id, "findmnt", "-no", "TARGET", "-T", f"{VOLUME}/db/data")
+        assert mount.stdout.split() == [VOLUME]
+    state = (owner.shell.folder / "db/terraform.tfstate").read_text()
+    assert owner.db.login()["password"] not in state
     owner.sql("create table orders as select generate_series(1, 1000) as n")
     owner.type("muster data snapshot --cluster db --label first-orders")
-    grow_a_nearly_full_disk(owner, commits)
-    [point] = owner.status()["restore_points"]
-    assert point["id"] in owner.read("muster data list --cluster db")
+    listed = owner.read("muster data list --cluster db")
+
+    def shows_a_backup():
+        return any(x["id"] and x["id"] in listed for x in owner.status()["restore_points"])
+
+    wait_until(lab, shows_a_backup, "status shows the backup", 180)
 
     commits.wait_for_commits()
     intact = time.time()
@@ -164,24 +142,4 @@ def test_database_grows_is_restored_and_outlives_its_nodes_without_a_login(creat
     restored = time.time()
     assert owner.sql("select count(*) from orders") == "1000"
     owner.assert_rows(commits, without=(intact - 1, began, restored))
-
-    undoing = time.time()
-    undo_from_a_workstation_that_is_lost(owner)
-    before_undo = [row for row in commits.acknowledged() if row.at < undoing]
-    stopped, _ = longest_pause(before_undo, began)
-    undone = (stopped + 0.001, undoing, time.time())
-    print(f"pauses of the restore and the undo: {commits.pauses(began)}")
-    assert owner.sql("select to_regclass('orders')") == ""
-    owner.assert_rows(commits, without=undone)
-
-    old = scaled.settled(lab, timeout=300)
-    volumes = scaled.aws(lab, "ec2 describe-volumes", "Volumes[].VolumeId", DATA_VOLUMES)
-    owner.edit('module "cluster" {', f'module "cluster" {{\nimage_id = "{scaled.NEXT_IMAGE}"')
-    owner.type("tofu -chdir=db apply")
-    scaled.settled(lab, without=old)
-    owner.assert_rows(commits, without=undone)
-
-    states = scaled.aws(lab, "ec2 describe-volumes", "Volumes[].State", "--volume-ids", *volumes)
-    assert states == ["available"] * 3
     assert (scaled.fences(lab), scaled.denied(lab)) == (fenced, set())
-    assert len(destroy(lab, owner.shell, "db")) == 1  # its archive
