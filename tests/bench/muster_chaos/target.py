@@ -2,16 +2,20 @@
 
 import random
 import re
+import subprocess
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cached_property
+from pathlib import Path
+from tempfile import TemporaryDirectory
 
 from muster_chaos.checker import ChaosError
 from muster_chaos.witnesses import Witnesses, existing
 from muster_chaos.workloads import Workload
 from muster_lab.client import Lab
 from muster_lab.views import Node
+from workstation import Workstation
 
 LONGEST = 900.0  # seconds for a command
 
@@ -69,6 +73,20 @@ class Target:
         """Run a script on another member, which is not always the same: it may be cut off."""
         others = [n for n in existing(self.lab) if n.machine == "up" and n.instance_id != self.id]
         self.run(script, stdin, random.choice(others) if others else None)
+
+    def on_workstation(self, *words: str) -> str:
+        """Return the output of a muster command outside the cluster."""
+        with (
+            TemporaryDirectory() as home,
+            Workstation(self.lab, Path(home)).start(*words) as command,
+        ):
+            try:
+                output, _ = command.communicate(timeout=LONGEST)
+            except subprocess.TimeoutExpired:
+                command.kill()
+                output = "the command did not end"
+        judge_exit(command.returncode, output)
+        return output
 
     def until(self, wanted: Callable[[], object], what: str) -> None:
         """Wait for something that other steps may prevent."""

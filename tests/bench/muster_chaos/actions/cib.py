@@ -1,4 +1,4 @@
-"""Effects that take something from the CIB: a late write of pcs, and the loss of the status."""
+"""Actions that take something from the CIB: a late write of pcs, and the loss of the status."""
 
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -7,13 +7,20 @@ from types import SimpleNamespace
 
 import held_pcs
 from fake_ec2.ports import MachineError
+from muster_chaos.actions.action import (
+    HOLDER,
+    INSTANT,
+    Action,
+    work,
+)
+from muster_chaos.actions.machines import power_on
 from muster_chaos.target import RefusedError, Target
 from muster_chaos.witnesses import existing
 from muster_lab.views import Node
 from stack_ends import KILL_DAEMONS, KILL_UNIT, PENDING, RESUME, SUSPEND
 
 # Most of these replace the whole configuration. A fault may fail any of them, but not all.
-PCS_COMMANDS = """end=$(($(date +%s) + ${LENGTH%.*})); worked=false
+_PCS_COMMANDS = """end=$(($(date +%s) + ${LENGTH%.*})); worked=false
 while n=$(date +%s); [ $n -le $end ]; do
     for words in "resource update $SERVICE meta chaos=$n" "node utilization $NODE held=$n" \\
         "resource meta $SERVICE chaos=" "property set last-lrm-refresh=$n --force"
@@ -23,12 +30,12 @@ _UNDO = """cibadmin --delete-all --force --xpath '//nvpair[@name="chaos" or @nam
 _PROMOTION = 20  # seconds in which a standby would be promoted beside a pending holder
 
 
-def undo_pcs(t: Target) -> None:
+def _undo_pcs(t: Target) -> None:
     """Remove what the pcs commands have set."""
     t.ask(f"crm_node --quorum | grep -qx 1; {_UNDO}")
 
 
-def write_across_failover(t: Target) -> None:
+def _write_across_failover(t: Target) -> None:
     """Let a pcs command read before the holder's power cut, and write after the takeover."""
     peer = _find_peer(t)
 
@@ -45,7 +52,7 @@ def write_across_failover(t: Target) -> None:
         t.run(held_pcs.RELEASE, node=t.lab.node(peer.instance_id))
 
 
-def end_pacemaker(t: Target, on_holder: str = KILL_UNIT) -> None:
+def _end_pacemaker(t: Target, on_holder: str = KILL_UNIT) -> None:
     """End Pacemaker on all nodes, before any of them notices."""
 
     def run(node: Node, script: str) -> None:
@@ -59,9 +66,9 @@ def end_pacemaker(t: Target, on_holder: str = KILL_UNIT) -> None:
             list(pool.map(run, nodes, scripts))
 
 
-def cut_pending_holder(t: Target) -> None:
+def _cut_pending_holder(t: Target) -> None:
     """End Pacemaker on all nodes, keep the holder from joining, and then cut it off."""
-    end_pacemaker(t, KILL_DAEMONS)
+    _end_pacemaker(t, KILL_DAEMONS)
 
     def is_decided() -> bool:
         return t.now.leader != t.node.leader or bool(t.run(PENDING, node=_find_peer(t)))
@@ -71,8 +78,8 @@ def cut_pending_holder(t: Target) -> None:
     t.lab.partition(t.id)
 
 
-def release_holder(t: Target) -> None:
-    """Undo `cut_pending_holder`."""
+def _release_holder(t: Target) -> None:
+    """Undo `_cut_pending_holder`."""
     t.lab.heal()
     if t.now.machine != "down":
         t.run(RESUME)
@@ -83,3 +90,27 @@ def _find_peer(t: Target) -> Node:
         if node.machine == "up" and node.instance_id != t.id:
             return node
     raise RefusedError("no other node runs")
+
+
+ACTIONS = {
+    # pcs would also take back another administrator's `unstandby` or end of maintenance.
+    "pcs-commands": work(_PCS_COMMANDS, _undo_pcs, lasts=(20, 45), claims="standby vote"),
+    "pcs-across-failover": Action(
+        "power",
+        _write_across_failover,
+        lambda t: (power_on(t), _undo_pcs(t)),
+        HOLDER,
+        claims="member standby vote",
+    ),
+    "end-pacemaker-all": Action(
+        "common", _end_pacemaker, roles=HOLDER, lasts=INSTANT, claims="member vote"
+    ),
+    "cut-pending-holder": Action(
+        "network",
+        _cut_pending_holder,
+        _release_holder,
+        HOLDER,
+        (20, 40),
+        "member network vote",
+    ),
+}
