@@ -12,7 +12,7 @@ from muster_chaos.campaign import REBOOTS, is_spent
 from muster_chaos.checker import ChaosError, Event, Violation
 from muster_chaos.runner import Run
 from muster_chaos.schedules import Setup, Step, draw, dumps, loads, select, shorten
-from muster_chaos.target import Target, judge_exit
+from muster_chaos.target import RefusedError, Target, judge_exit
 
 DATABASE = Setup("postgresql")
 SETUPS = [Setup(name, fallback) for name in ("unit", "postgresql") for fallback in (False, True)]
@@ -58,6 +58,33 @@ def test_no_round_asks_for_the_impossible():
         if any(step.lasting for step in steps):
             assert names(steps[1:]) <= {"kill-service"}
     assert not destroying & set(select(Setup("unit", fallback=True)))
+
+
+def test_pcs_writes_no_old_configuration_during_the_restore_of_a_disk():
+    writers = {"pcs-commands", "pcs-across-failover"}
+    schedule = rounds(1, setup=Setup("mariadb"), only=[*writers, "restore-disk", "move", "hang"])
+    restores = [steps for steps in schedule if "restore-disk" in names(steps)]
+    assert names(*restores) == {"restore-disk", "move", "hang"}
+
+
+@pytest.mark.parametrize(
+    ("name", "stage"),
+    [
+        ("power-cut", "joined"),
+        ("power-cut-held", "joined"),
+        ("isolate", "initialized"),
+        ("fill-root", "initialized"),
+    ],
+)
+def test_a_new_instance_is_spared_only_until_it_can_survive_the_fault(name, stage):
+    lab, seen = Mock(), SimpleNamespace(joined=set(), initialized=set())
+    target = Target(lab, Mock(), seen, SimpleNamespace(instance_id="i-new"), 10)
+    with pytest.raises(RefusedError):
+        ACTIONS[name].begin(target)
+    assert {call[0] for call in lab.mock_calls} <= {"hold_stops", "land_stops"}
+    getattr(seen, stage).add("i-new")
+    ACTIONS[name].begin(target)
+    assert {call[0] for call in lab.mock_calls} - {"hold_stops", "land_stops"}
 
 
 def test_kinds_and_actions_can_be_selected():
@@ -126,7 +153,7 @@ def test_common_fault_reaches_its_nodes_and_spares_one_that_is_down(name):
     }
     lab = Mock(nodes=nodes.values, node=nodes.get)
     lab.run.return_value = SimpleNamespace(returncode=0, stdout="", stderr="")
-    target = Target(lab, Mock(), Mock(), nodes["i-holder"], 10)
+    target = Target(lab, Mock(), Mock(initialized=nodes), nodes["i-holder"], 10)
     for effect in filter(None, (ACTIONS[name].begin, ACTIONS[name].end)):
         lab.reset_mock()
         effect(target)

@@ -14,7 +14,8 @@ from muster_api import goals
 from muster_api.transport import Transport
 from muster_chaos.checker import RECONNECT, Event, Status
 from muster_chaos.workloads import Workload
-from muster_common.host import mounts
+from muster_common.host import cluster_mark, mounts
+from muster_common.host.paths import Paths
 from muster_demo.cluster import PRIVATE
 from muster_lab.client import Lab
 from muster_lab.loop_mounts import is_lab_device
@@ -32,7 +33,13 @@ def existing(lab: Lab) -> list[Node]:
 
 
 class Witnesses:
-    """What has been seen so far. `holder` and `dc` are the last known host names."""
+    """What has been seen so far.
+
+    Attributes:
+        holder: the last known host name of the service's node; `dc` likewise.
+        initialized: the instances on which cloud-init has finished once.
+        joined: those that have begun to join the cluster.
+    """
 
     def __init__(self, lab: Lab, workload: Workload) -> None:
         self.lab, self._workload = lab, workload
@@ -40,6 +47,8 @@ class Witnesses:
         self.statuses: list[Status] = []
         self.last_seen: dict[str, float] = {}
         self.holder = self.dc = ""
+        self.initialized: set[str] = set()
+        self.joined: set[str] = set()
         self._values: dict[tuple[str, str], str] = {}
         self._since: dict[str, dict[str, float]] = {}  # by kind, then by the node that has it
         self._servers: set[Process] = set()
@@ -184,9 +193,17 @@ class Witnesses:
             if self._values.get(("boot", name), boot) != boot:
                 self.note("reboot", name)
             self._change("boot", name, boot)
+            self._follow_first_boot(node)
             # A node that does not answer must not delay the others.
             if (task := self._tasks.get(name)) is None or (task.done() and not task.exception()):
                 self._tasks[name] = self._pool.submit(self._status, node)
+
+    def _follow_first_boot(self, node: Node) -> None:
+        paths = Paths(Path(f"/proc/{node.leader}/root"))
+        if _read(f"{paths.root}/run/cloud-init/result.json"):
+            self.initialized.add(node.instance_id)
+        if cluster_mark.read(paths):
+            self.joined.add(node.instance_id)
 
     def _status(self, node: Node) -> None:
         at, problems = time.time(), "musterd does not answer"

@@ -27,6 +27,9 @@ while n=$(date +%s); [ $n -le $end ]; do
     do if timeout 60 pcs $words; then worked=true; fi; done
 done; $worked"""
 _UNDO = """cibadmin --delete-all --force --xpath '//nvpair[@name="chaos" or @name="held"]'"""
+# pcs would take back another administrator's `unstandby`, or end of maintenance. With a restore of
+# a disk, it meets two known faults: `target-role` reverts, and so can a record that one node has.
+_REVERTS = "standby vote restore"
 _PROMOTION = 20  # seconds in which a standby would be promoted beside a pending holder
 
 
@@ -93,14 +96,13 @@ def _find_peer(t: Target) -> Node:
 
 
 ACTIONS = {
-    # pcs would also take back another administrator's `unstandby` or end of maintenance.
-    "pcs-commands": work(_PCS_COMMANDS, _undo_pcs, lasts=(20, 45), claims="standby vote"),
+    "pcs-commands": work(_PCS_COMMANDS, _undo_pcs, lasts=(20, 45), claims=_REVERTS),
     "pcs-across-failover": Action(
         "power",
         _write_across_failover,
         lambda t: (power_on(t), _undo_pcs(t)),
         HOLDER,
-        claims="member standby vote",
+        claims=f"member {_REVERTS}",
     ),
     "end-pacemaker-all": Action(
         "common", _end_pacemaker, roles=HOLDER, lasts=INSTANT, claims="member vote"

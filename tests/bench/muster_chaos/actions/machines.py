@@ -5,7 +5,7 @@ from dataclasses import replace
 from functools import partial
 
 from muster_chaos.actions.action import HOLDER, INSTANT, LONG, REPLACES, Action, Effect, if_up
-from muster_chaos.target import Target
+from muster_chaos.target import RefusedError, Target
 from muster_chaos.witnesses import existing
 from muster_lab.client import Lab
 from shortages import FILL_MEMORY, FREE_MEMORY
@@ -16,6 +16,25 @@ _BURN = "for n in 1 2 3 4; do systemd-run -G -p RuntimeMaxSec=$LENGTH sha1sum /d
 def cut_power(t: Target) -> None:
     """Cut the node's power."""
     t.lab.kill(t.id)
+
+
+def _cut_member(t: Target) -> None:
+    if t.id not in t.witnesses.joined:
+        raise RefusedError(
+            "a known fault: a power cut before the join can empty cloud-init's files"
+        )
+    cut_power(t)
+
+
+def _after_cloud_init(action: Action) -> Action:
+    """Return a fault that spares a first boot, in which cloud-init would give up."""
+
+    def begin(t: Target) -> None:
+        if t.id not in t.witnesses.initialized:
+            raise RefusedError("cloud-init has not finished")
+        action.begin(t)
+
+    return replace(action, begin=begin)
 
 
 def power_on(t: Target) -> None:
@@ -80,7 +99,7 @@ def _reset_if_failed(t: Target) -> None:
 
 
 ACTIONS = {
-    "power-cut": Action("power", cut_power, power_on, survivable=True),
+    "power-cut": Action("power", _cut_member, power_on, survivable=True),
     "power-cut-all": Action("power", _on_all(cut_power), _on_all(power_on), claims="member"),
     "power-cut-newcomer": Action("power", _cut_newcomer, power_on, **REPLACES),
     # A frozen node's watchdog stands still, which is the fallback's documented limit.
@@ -88,7 +107,7 @@ ACTIONS = {
         "power", lambda t: t.lab.freeze(t.id), _thaw, needs="no-fallback", survivable=True
     ),
     "terminate": Action("termination", _terminate, lasts=INSTANT, **REPLACES),
-    "isolate": _partition(cut="all", survivable=True),
+    "isolate": _after_cloud_init(_partition(cut="all", survivable=True)),
     "partition": _partition(survivable=True),
     "partition-in": _partition(direction="in"),
     "partition-out": _partition(direction="out"),
@@ -99,7 +118,7 @@ ACTIONS = {
         end=_reset_if_failed,
     ),
     "slow-data": _disk(Lab.slow_disk, data=True, roles=HOLDER),
-    "fill-root": _disk(Lab.fill_disk, data=False),
+    "fill-root": _after_cloud_init(_disk(Lab.fill_disk, data=False)),
     "fill-data": replace(_disk(Lab.fill_disk, data=True, roles=HOLDER), end=_free_data),
     "fill-shm": Action(
         "memory", FILL_MEMORY, if_up(FREE_MEMORY), lasts=(45, 90), needs="no-fallback"
