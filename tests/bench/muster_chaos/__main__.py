@@ -1,9 +1,7 @@
 """`make chaos`: exits with 0 if no rule was broken, 1 if one was, and 2 without a verdict."""
 
-import itertools
 import signal
 import sys
-import time
 import traceback
 from argparse import ArgumentParser, Namespace
 from collections.abc import Callable, Iterable
@@ -13,12 +11,11 @@ from pathlib import Path
 
 from muster_chaos import schedules
 from muster_chaos.actions import ACTIONS
-from muster_chaos.campaign import play_all, report_folders
-from muster_chaos.checker import RESTORE_CODES, ChaosError
+from muster_chaos.campaign import create_setup, draw_for, play_all, report_folders, require_steps
+from muster_chaos.checker import RESTORE_CODES
 from muster_chaos.runner import RECOVERY
 from muster_chaos.schedules import Round, Setup
 from muster_chaos.workloads import WORKLOADS, create_workload
-from muster_lab import recipe
 
 
 def _parser() -> ArgumentParser:
@@ -68,8 +65,8 @@ def main() -> int:
     for history, violations in play(rounds):
         codes += [each.code for each in violations]
         done += len(history.of("done"))
-    if not done and not codes:
-        raise ChaosError("no step was carried out")
+    if not codes:
+        require_steps(done)
     print(f"steps: {done}; violations: {', '.join(codes) or 'none'}")
     return 1 if codes else 0
 
@@ -82,17 +79,10 @@ def _schedule(asked: Namespace) -> tuple[Setup, Iterable[Round]]:
     if asked.shorten:
         raise ValueError("--shorten needs --replay")
     workload = asked.workload or ("postgresql" if asked.seed % 2 else "unit")
-    setup = Setup(
-        workload,
-        asked.fallback,
-        recipe.suite(None).name,
-        asked.address,
-        archive=workload == "postgresql",
-        volumes=workload == "postgresql",
+    setup = create_setup(workload, fallback=asked.fallback, address=asked.address)
+    return setup, draw_for(
+        asked.minutes, asked.seed, schedules.select(setup, asked.only, asked.without)
     )
-    rounds = schedules.draw(asked.seed, schedules.select(setup, asked.only, asked.without))
-    ends = time.monotonic() + 60 * asked.minutes
-    return setup, itertools.takewhile(lambda _: time.monotonic() < ends, rounds)
 
 
 def _shorten(asked: Namespace, setup: Setup, rounds: list[Round], play: Callable) -> int:

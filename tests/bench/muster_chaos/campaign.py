@@ -4,19 +4,39 @@ import itertools
 import shutil
 import time
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 
 from clusters import found
-from muster_chaos.checker import Event, History, Violation
+from muster_chaos.checker import ChaosError, Event, History, Violation
 from muster_chaos.runner import RECOVERY, running
-from muster_chaos.schedules import Round
+from muster_chaos.schedules import Round, Setup, draw
 from muster_chaos.workloads import Workload
+from muster_lab import recipe
 from muster_lab.client import CHECKOUT
 
 # Of one node. muster keeps a node off for ever longer if it is fenced again and again.
 REBOOTS = 5
+
+
+def require_steps(done: int) -> None:
+    """Raise ChaosError if a run has proved nothing, because all its steps were refused."""
+    if not done:
+        raise ChaosError("no step was carried out")
+
+
+def create_setup(workload: str, *, fallback: bool = False, address: str = "") -> Setup:
+    """Return the cluster for a random schedule."""
+    is_database = workload == "postgresql"
+    suite = recipe.suite(None).name
+    return Setup(workload, fallback, suite, address, archive=is_database, volumes=is_database)
+
+
+def draw_for(minutes: float, seed: int, names: Sequence[str]) -> Iterator[Round]:
+    """Return a seed's rounds. They end after some minutes from now, foundings included."""
+    ends = time.monotonic() + 60 * minutes
+    return itertools.takewhile(lambda _: time.monotonic() < ends, draw(seed, names))
 
 
 def report_folders(name: str) -> Iterator[Path]:
