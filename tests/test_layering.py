@@ -171,6 +171,7 @@ PURE = (
     "muster_common.redaction", "muster_common.messages", "muster_common.errors",
     "muster_common.text", "muster_common.model", "muster_common.safety",
     "muster_common.records.data_ledger", "muster_common.records.volume_switches",
+    "muster_common.records.data_query",
     "muster_common.replicas", "muster_common.aws.s3_locations", "muster_common.pacemaker",
     "muster_common.corosync", "muster_spec", "muster_helper.repair", "muster_common.lease",
     "muster_common.aws.owner_tags",
@@ -228,6 +229,8 @@ NAME_TOOLS = {  # these name a tool, and do not run it
 # --- the sizes --------------------------------------------------------------------------------
 
 FUNCTION_LIMIT = 69
+WIDTH_LIMIT = 24  # modules side by side in a package
+ONE_FOR_EACH_VERB = "muster.commands"
 FLOOR_LIMIT = 10  # the longest chain of imports inside a package
 
 
@@ -336,7 +339,7 @@ def arrows(root: Path) -> Iterator[str]:
 
 
 def folders(root: Path) -> Iterator[str]:
-    """The modules of a package have no import cycle and no long chain of imports."""
+    """The modules of a package are few, and have no import cycle and no long chain of imports."""
     inside: dict[str, dict[str, set[str]]] = {}
     for module in modules(root):
         package, _, last = module.name.rpartition(".")
@@ -346,6 +349,8 @@ def folders(root: Path) -> Iterator[str]:
     for package, edges in inside.items():
         if (floors := _floors(edges)) > FLOOR_LIMIT:
             yield f"{package} has {floors} import floors, or a cycle"
+        if len(edges) > WIDTH_LIMIT and package != ONE_FOR_EACH_VERB:
+            yield f"{package} has {len(edges)} modules: group them by subject"
 
 
 def _is_package(root: Path, name: str) -> bool:
@@ -567,3 +572,9 @@ def test_a_cycle_inside_a_package_is_found(tmp_path: Path) -> None:
     _write(tmp_path / "daemon/musterd/status/a.py", "from musterd.status import b")
     _write(tmp_path / "daemon/musterd/status/b.py", "from musterd.status import a")
     assert list(folders(tmp_path)) == ["musterd.status has 11 import floors, or a cycle"]
+
+
+def test_too_many_modules_side_by_side_are_found(tmp_path: Path) -> None:
+    for number in range(WIDTH_LIMIT + 1):
+        _write(tmp_path / f"daemon/musterd/status/m{number}.py", "")
+    assert list(folders(tmp_path)) == ["musterd.status has 25 modules: group them by subject"]
