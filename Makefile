@@ -3,9 +3,10 @@
 #
 # SUITE=trixie has the lab's nodes run Debian 13: `make demo SUITE=trixie`.
 
-# Nodes run the distribution's Python, and workstations the latest (ADR 96).
+# Nodes run the distribution's Python, and all else the latest (ADR 96). Packages and the demo also do
+# with the distribution's, on a machine that lacks the latest.
 LATEST_PYTHON := $(shell cat .python-version)
-PYTHON ?= $(shell /usr/bin/python3 -c 'import ensurepip, tomllib' 2>/dev/null && echo /usr/bin/)python3
+PYTHON ?= $(shell PATH='$(PATH)'; command -v python$(LATEST_PYTHON) || echo python3)
 VENV := .venv
 BIN := $(VENV)/bin
 # Most of the installed modules are never imported; the others are compiled at their first use.
@@ -129,22 +130,36 @@ stage-lab:
 stage-life:
 	$(PYTEST) --exitfirst tests/lab/life $(NOT_REPEATED:%=--deselect %)
 
-WORKSTATION := build/workstation
-WORKSTATION_TESTS := $(addprefix tests/unit/,muster muster_check muster_spec) tests/api tests/released/test_surface.py
-# Only nodes run health commands, with memfd_create, which portable builds of Python lack.
-ON_NODES_ONLY := $(addprefix tests/unit/muster_spec/spec/test_service_mistakes.py::,test_command_with_bash test_dev_tcp)
-# Repeats the tests of the workstation's commands with the Python of .python-version.
-.PHONY: stage-workstation
-stage-workstation: $(WORKSTATION)/.ready
-	$(WORKSTATION)/bin/pytest $(QUICK) $(WORKSTATION_TESTS) $(ON_NODES_ONLY:%=--deselect %)
+# The nodes' Python repeats the unit tests. RHEL's does so in the gate.
+.PHONY: stage-node-python stage-rhel-python
+stage-node-python: build/venv-node/.ready
+	$(<D)/$(REPEAT) $(QUICK) tests/unit tests/api
 
-$(WORKSTATION)/.ready: pyproject.toml .python-version | python
-	python$(LATEST_PYTHON) -m venv --clear $(@D)
+stage-rhel-python: build/venv-rhel/.ready
+	$(<D)/$(REPEAT) $(QUICK) tests/unit tests/api
+
+REPEAT := $(PYTEST:$(VENV)/%=%)
+build/venv-node/.ready: INTERPRETER := /usr/bin/python3
+build/venv-rhel/.ready: INTERPRETER := build/rhel-python/bin/python3.12
+build/venv-rhel/.ready: | rhel-python
+build/venv-%/.ready: pyproject.toml
+	$(INTERPRETER) -m venv --clear $(@D)
+	$(@D)/bin/$(PIP_INSTALL) --upgrade 'pip>=25.1'
 	$(@D)/bin/$(PIP_INSTALL) --group dev --editable .
+	$(call ADD_SYSTEM_CALLS,$(@D))
 	touch $@
 
+# The further stages of `make release-check`. The nodes run by themselves, in two labs.
+.PHONY: stage-long stage-long-labs
+LONG := --verbose --durations 0 --durations-min 20
+stage-long:
+	$(WORKERS) 3 $(LONG) -m 'long and (no_nodes or not lab)'
+
+stage-long-labs:
+	$(PYTEST) --dist loadgroup --no-loadscope-reorder --numprocesses 2 $(LONG) -m 'long and lab and not no_nodes'
+
 # Programs that Debian lacks come from conda-forge, unless they are in PATH.
-.PHONY: tofu gitea node python
+.PHONY: tofu gitea node python rhel-python
 tofu: PROGRAMS := tofu packer actionlint jq
 tofu: FROM_CONDA := opentofu terraform-provider-aws terraform-provider-external packer actionlint jq
 gitea: PROGRAMS := gitea
@@ -153,7 +168,9 @@ node: PROGRAMS := npm
 node: FROM_CONDA := nodejs=26
 python: PROGRAMS := python$(LATEST_PYTHON)
 python: FROM_CONDA := python=$(LATEST_PYTHON)
-tofu gitea node python:
+rhel-python: PROGRAMS := build/rhel-python/bin/python3.12
+rhel-python: FROM_CONDA := python=3.12
+tofu gitea node python rhel-python:
 	@which $(PROGRAMS) >/dev/null && exit 0; \
 	command -v micromamba >/dev/null || { \
 	    echo 'this needs $(PROGRAMS) in PATH. Or install micromamba, and run: make $@' >&2; exit 1; }; \
@@ -167,11 +184,10 @@ build/aws/command/aws:
 	micromamba create --yes --quiet --prefix '$(CURDIR)/build/aws' --channel conda-forge 'awscli>=2.13'
 	mkdir $(@D) && ln -s ../bin/aws $@
 
-# .ci/run, the long tests and a third of the soak, on one commit; continues after an interruption.
-# PART='NAME...' selects parts, STATUS=1 only prints the results so far, and SAVE=1 writes a checkpoint.
+# Every test: .ci/run, and then the long tests.
 .PHONY: release-check
-release-check: venv
-	@PYTHONPATH=tools $(BIN)/python -m muster_gate $(PART) $(if $(STATUS),--status) $(if $(SAVE),--save)
+release-check:
+	@MAKEFLAGS= .ci/run release-check
 
 # Installs and builds what the long tests need, so that pytest can run any of them.
 .PHONY: long-deps
@@ -497,7 +513,10 @@ $(VENV)/.lab: pyproject.toml
 
 $(VENV)/.ready: $(VENV)/.lab
 	$(BIN)/$(PIP_INSTALL) --group dev
+	$(call ADD_SYSTEM_CALLS,$(VENV))
 	touch $@
+
+ADD_SYSTEM_CALLS = cp tests/fakes/system_calls.py "$$(echo $(1)/lib/python3*/site-packages)/sitecustomize.py"
 
 # Fast if nothing is missing. Fetches the package lists only if a package is unknown. A new cockpit-ws
 # would offer a login to this machine on port 9090; the tests need only its program.

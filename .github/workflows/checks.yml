@@ -23,7 +23,7 @@ jobs:
     steps:
       # Without git, the checkout would be an archive.
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git make python3-venv
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # tests run released commits
           persist-credentials: false

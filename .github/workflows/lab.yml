@@ -7,15 +7,15 @@ on:
   pull_request:
   workflow_dispatch:
     inputs:
-      arguments:
-        description: Arguments of .ci/run, such as "release-check" or "release-check PART"
-        type: string
+      gate:
+        description: Run the whole release gate
+        type: boolean
 
 permissions:
   contents: read
 
 concurrency:
-  group: lab-${{ github.ref }}-${{ inputs.arguments }}
+  group: lab-${{ github.ref }}-${{ inputs.gate }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
@@ -35,33 +35,23 @@ jobs:
     steps:
       # Without git, the checkout would be an archive.
       - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates curl git make procps python3-venv
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # tests run released commits
           persist-credentials: false
       - run: git config --system --add safe.directory '*'
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - name: Run the tests
         timeout-minutes: 340 # a job ends after six hours, and the logs must be saved before that
-        shell: bash
-        env:
-          ARGUMENTS: ${{ inputs.arguments }}
-        run: |
-          read -ra words <<< "$ARGUMENTS"
-          .ci/run "${words[@]}"
-      - if: always() && inputs.arguments
-        run: make release-check STATUS=1 SAVE=1
+        run: .ci/run ${{ inputs.gate && 'release-check' || '' }}
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: logs
           if-no-files-found: ignore
           path: |
             build/ci
             build/lab-logs
-            build/release-check
-            tools/muster_gate/checkpoint.jsonl
-            tools/muster_gate/soak-passes.json

@@ -16,11 +16,11 @@ jobs:
     steps:
       # Without git, the packages would not have the commit's date.
       - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates git make python3-venv
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: git config --system --add safe.directory '*'
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
@@ -36,7 +36,7 @@ jobs:
         run: |
           sha256sum --check -- *.sha256
           sha256sum -- *.deb *.rpm > SHA256SUMS
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: muster-${{ github.ref_name }}
           path: dist

@@ -1,4 +1,4 @@
-"""`.ci/run` selects every test that is not long, and hides no failed stage."""
+"""`.ci/run` selects every test that is not long, the gate every test, and no failure is hidden."""
 
 import os
 import re
@@ -36,17 +36,32 @@ def collect(*arguments):
     return set(re.findall(r"^\S+\.py::.*", done.stdout, re.MULTILINE))
 
 
+def calls_of_pytest(folder, *arguments):
+    """Return the arguments of each call with the project's main virtualenv."""
+    done = run(".ci/run", *arguments, MAKEFLAGS="--dry-run")
+    assert done.returncode == 0, done.stdout + done.stderr
+    recipes = "".join(log.read_text() for log in folder.glob("*.log")).replace("\\\n", "")
+    return [shlex.split(call) for call in re.findall(r"\.venv/bin/pytest ([^>\n]*)", recipes)]
+
+
 @pytest.mark.timeout(1800)
 def test_stages_select_exactly_the_tests_that_are_not_long(tmp_path):
-    done = run(".ci/run", MAKEFLAGS="--dry-run")
-    assert done.returncode == 0, done.stdout + done.stderr
-    recipes = "".join(log.read_text() for log in tmp_path.glob("*.log")).replace("\\\n", "")
-    calls = re.findall(r"bin/pytest ([^>\n]*)", recipes)
-    selected = set().union(*(collect(*shlex.split(call)) for call in calls))
+    selected = set().union(*(collect(*call) for call in calls_of_pytest(tmp_path)))
     wanted = collect("-m", "not long", "tests", "tools")
     assert sorted(wanted - selected) == []
     assert sorted(selected - wanted) == []
     assert set(REQUIRED) - {test.partition("::")[0] for test in selected} == set()
+
+
+@pytest.mark.long
+def test_gate_adds_each_long_test_once(tmp_path):
+    of_ci, of_gate = calls_of_pytest(tmp_path), calls_of_pytest(tmp_path, "release-check")
+    plain = [" ".join(call).replace(" -p release_gate", "") for call in of_gate]
+    known = {" ".join(call) for call in of_ci}
+    assert known <= set(plain)
+    added = [call for call, text in zip(of_gate, plain, strict=True) if text not in known]
+    selected = [test for call in added for test in collect(*call)]
+    assert sorted(selected) == sorted(collect("-m", "long", "tests", "tools"))
 
 
 @pytest.mark.parametrize("failing", ["test", "stage-rest", "stage-life", "none"])

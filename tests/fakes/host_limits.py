@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from muster_gate.results import HOST_LIMITATION
+from release_gate import HOST_LIMITATION
 
 _CAP_SYS_RESOURCE = 24  # <linux/capability.h>
 

@@ -14,6 +14,8 @@ from pathlib import Path
 import pytest
 
 LOGS = Path(os.environ.get("MUSTER_LOGS") or Path(__file__).parents[3] / "build" / "lab-logs")
+# These start first, so that the two lanes of the gate end together.
+LONGEST = ("tests/terraform/", "tests/lab/chaos/", "tests/lab/postgresql/", "tests/lab/deployment/")
 
 
 class Labs:
@@ -29,7 +31,7 @@ class Labs:
 
     @contextmanager
     def watching(self, lab):
-        """Count a lab, and keep its evidence before it is taken down."""
+        """Keep a lab's evidence before it is taken down."""
         self._reported[lab] = 0
         try:
             yield
@@ -38,8 +40,6 @@ class Labs:
             raise
         finally:
             self._read_kills()
-            for name in _clusters(lab):
-                self.note("founding", name)
             del self._reported[lab]
 
     def note(self, name, value):
@@ -112,13 +112,6 @@ class Labs:
 LABS = Labs()
 
 
-def _clusters(lab):
-    """Return the names of the clusters for which a lab has launched nodes."""
-    nodes = lab.nodes() if lab.running() else []
-    names = {node.tags.get("muster:cluster") for node in nodes}
-    return names - {None} or names
-
-
 def kind_of(item):
     """Return the kind of the shared cluster that a test uses, or None."""
     marker = item and item.get_closest_marker("kind")
@@ -137,13 +130,32 @@ def cluster(request):
         LABS.release()
 
 
-@pytest.hookimpl(trylast=True)
-def pytest_collection_modifyitems(items):
-    """Run the tests of each kind together, the destructive ones last, and then all others."""
+def pytest_configure(config):
+    if hasattr(config, "workerinput"):  # two files may give their labs the same suffix
+        lane = config.workerinput["workerid"].removeprefix("gw")
+        os.environ["MUSTER_LAB"] = os.environ.get("MUSTER_LAB", "test") + lane
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_collection_modifyitems(config, items):
+    """Run the tests of each kind together, the destructive ones last, and then all others.
+
+    With `--dist loadgroup`, one worker gets a whole kind, or the other tests of a file.
+    """
+
+    def group(item):
+        kind = kind_of(item)
+        return kind.name if kind else item.nodeid.partition("::")[0]
+
+    if has_lanes := config.getoption("loadgroup", False):
+        for item in items:
+            item.add_marker(pytest.mark.xdist_group(group(item)))
+    yield
+    first = {group(item) for item in items if has_lanes and item.nodeid.startswith(LONGEST)}
 
     def position(item):
-        kind = kind_of(item)
-        return (0, kind.name, bool(item.get_closest_marker("destructive"))) if kind else (1,)
+        kind, is_last = kind_of(item), bool(item.get_closest_marker("destructive"))
+        return group(item) not in first, *((0, kind.name, is_last) if kind else (1,))
 
     items.sort(key=position)
     for item in filter(kind_of, items):  # its time may include a founding

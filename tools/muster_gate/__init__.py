@@ -1,1 +1,0 @@
-"""Runs `make release-check`; see contributing/testing.md."""
