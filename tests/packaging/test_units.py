@@ -10,6 +10,7 @@ import pytest
 import source_tree
 from muster_packages.distribution import debian
 from muster_packages.unpacked import Unpacked
+from muster_supervisor import own_fence
 
 ROOT = Path(__file__).resolve().parents[2]
 UNITS = ROOT / "units"
@@ -109,6 +110,11 @@ def value(unit: str, key: str) -> list[str]:
 @pytest.mark.parametrize("key", ["Wants", "After"])
 def test_network_mounts_outlast_pacemaker_at_a_shutdown(unit: str, key: str) -> None:
     assert "remote-fs.target" in value(f"{unit}.service.d/muster.conf", key)
+
+
+@pytest.mark.parametrize("unit", ["corosync", "pacemaker"])
+def test_node_that_was_fenced_while_it_ran_starts_no_cluster_before_its_reboot(unit):
+    assert f"!{own_fence.MARK_FILE}" in value(f"{unit}.service.d/muster.conf", "AssertPathExists")
 
 
 @pytest.mark.parametrize(
