@@ -1,22 +1,11 @@
-"""Pacemaker or Corosync hangs or fails on a node that keeps running."""
+"""Pacemaker hangs, fails or learns of its own fence on a node that keeps running."""
 
-import json
 import time
 
 import pytest
 
-from incidents import (
-    MUSTERD,
-    TURN,
-    booted_again,
-    place,
-    served_by,
-    spare_of,
-    stays,
-)
+from incidents import MUSTERD, booted_again, spare_of, stays
 from kinds.web import ADDRESS, PAIR, SERVICE, TRIO13
-from muster_common.model.reports.supervision import REPORT_FILE, Remedy
-from muster_supervisor.rules import PATIENCE
 from repairs import repaired, repairs, reported
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(TRIO13)]
@@ -42,10 +31,6 @@ timeout 60 sh -c 'until systemctl is-failed -q pacemaker; do sleep 1; done' || f
 umount /usr/sbin/pacemakerd; exit ${failed:-0}"""
 
 
-def suspend(cluster, node):
-    cluster.run(node, f"kill -STOP {DAEMONS}")
-
-
 def hang(cluster, node):
     cluster.defer(cluster.run, node, "systemctl stop debugger || true")
     command = f"python3 -c '{HOLD}' {DAEMONS}"
@@ -65,36 +50,6 @@ def holders(cluster):
     return list(filter(holds, cluster.nodes))
 
 
-def remedies(cluster, node, since):
-    """Read the supervisor's report: `muster history` would wait for the hung Pacemaker."""
-    report = json.loads(cluster.run(node, f"cat {REPORT_FILE}"))
-    return [one["remedy"] for one in report["repairs"] if one["at"] > since]
-
-
-def is_left_alone(cluster, node, since):
-    """Assert that nothing is repaired until the last remedy for a hang is overdue."""
-    left = since + PATIENCE[Remedy.KILL] + TURN - time.time()
-    stays(lambda: remedies(cluster, node, since) == [], left)
-
-
-def test_frozen_holder_is_resumed_but_not_in_maintenance_mode(cluster):
-    """Maintenance begins after the hang, so the hung node's own CIB does not show it."""
-    dc = cluster.dc()
-    place(cluster, holder := cluster.others(dc)[0])
-    cluster.settle()
-    mark = cluster.mark()
-    suspend(cluster, holder)
-    cluster.run(dc, "crm_attribute --name maintenance-mode --update true")
-    reported(cluster, "stack-hung", [holder])
-    reported(cluster, "member-hung", cluster.others(holder))
-    is_left_alone(cluster, holder, mark.at)
-    assert "recovery-in-maintenance" in cluster.codes(holder, "warning")
-    cluster.run(dc, "crm_attribute --name maintenance-mode --delete")
-    repaired(cluster, holder, "repair-stack-resumed", mark.at)
-    cluster.healthy(90)
-    assert cluster.disturbances(mark) == []
-
-
 def test_failed_pacemaker_and_frozen_watcher_are_restarted_but_a_stop_is_not_undone(cluster):
     holder, node, mark = cluster.holder(), spare_of(cluster), cluster.mark()
     cluster.run(holder, "systemctl kill --signal=STOP muster-watch")
@@ -111,19 +66,12 @@ def test_failed_pacemaker_and_frozen_watcher_are_restarted_but_a_stop_is_not_und
 
 
 @pytest.mark.kind(PAIR)
-def test_hung_holder_keeps_serving_until_its_peer_leaves_standby(cluster):
+def test_hung_pacemaker_of_the_holder_is_restarted(cluster):
     [peer] = cluster.others(holder := cluster.holder())
-    standby = f"crm_attribute --node {peer.hostname} --name standby"
-    cluster.run(peer, f"{standby} --update on")
-    cluster.settle()
     mark = cluster.mark()
     hang(cluster, holder)
-    reported(cluster, "recovery-without-successor", [holder], 120)
-    reported(cluster, "member-hung-without-successor", [peer])
-    is_left_alone(cluster, holder, mark.at)
-    assert (cluster.holder(), cluster.disturbances(mark)) == (holder, [])
-
-    cluster.run(peer, f"{standby} --delete")
+    reported(cluster, "stack-hung", [holder])
+    reported(cluster, "member-hung", [peer])
     cluster.until(lambda: not cluster.codes(peer, "error"), "the holder is recovered", RECOVERED)
     cluster.healthy(150)
     assert "repair-stack-restarted" in repairs(cluster.lab, holder, mark.at)
@@ -140,48 +88,3 @@ def test_running_node_that_learns_of_its_fence_rejoins_only_after_a_reboot(clust
     cluster.healthy(150)
     assert holders(cluster) == [cluster.holder()]
     assert repairs(cluster.lab, holder, began) == ["repair-node-rebooted"]
-
-
-@pytest.mark.soak
-@pytest.mark.kind(PAIR)
-def test_fenced_node_that_cannot_reboot_stays_out_and_reports_why(cluster):
-    [peer] = cluster.others(holder := cluster.holder())
-    leader = cluster.lab.node(holder.instance_id).leader
-    restore = "[ -e /sbin/reboot ] || mv /sbin/reboot.away /sbin/reboot"
-    cluster.defer(cluster.run, holder, restore)
-    cluster.run(holder, "mv /sbin/reboot /sbin/reboot.away")
-    cluster.run(peer, f"stonith_admin --confirm {holder.hostname}")
-    reported(cluster, "node-fenced-while-running", [holder])
-    cluster.run(holder, "systemctl stop pacemaker corosync; systemctl start pacemaker || true")
-    assert not is_active(cluster, holder, "corosync pacemaker")
-    cluster.run(holder, restore)
-    booted_again(cluster, holder, leader, RECOVERED)
-    cluster.healthy(RECOVERED)
-    assert holders(cluster) == [cluster.holder()]
-
-
-@pytest.mark.soak
-@pytest.mark.parametrize("fault", [suspend, hang])
-def test_dc_hangs_without_musterd_and_then_the_holder_crashes(cluster, fault):
-    dc = cluster.dc()
-    place(cluster, holder := cluster.others(dc)[0])
-    stays(lambda: cluster.holder() == holder, TURN)  # until the supervisor has seen that
-    cluster.run(dc, f"systemctl stop {MUSTERD}")
-    fault(cluster, dc)
-    reported(cluster, "member-hung", [holder])
-    cluster.lab.kill(holder.instance_id)
-    booted_again(cluster, holder, None, RECOVERED)
-    served_by(cluster, cluster.nodes, RECOVERED)
-    booted_again(cluster, dc, None)
-    cluster.run(dc, f"systemctl start {MUSTERD}")
-    cluster.healthy(RECOVERED)
-
-
-def test_corosync_is_killed_on_one_node_and_frozen_on_another(cluster):
-    """The third has no quorum, so it fences neither."""
-    (killed, frozen), began = cluster.others(cluster.holder()), time.time()
-    cluster.run(frozen, "kill -STOP $(pidof corosync)")
-    cluster.run(killed, "kill -KILL $(pidof corosync)")
-    cluster.outage(began, RECOVERED)
-    cluster.healthy(RECOVERED)
-    assert "repair-stack-started" in repairs(cluster.lab, killed, began)

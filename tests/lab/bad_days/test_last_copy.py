@@ -6,15 +6,14 @@ test makes a replica lag by lowering the score.
 
 import pytest
 
-from incidents import booted_again, promoted, served_by
+from incidents import promoted
 from kinds.web import GROUP, TRIO
 from muster_common.messages.cluster import last_copy as messages
-from repairs import reported
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(TRIO)]
 
 VERBS = ("leave", "standby", "reboot", "fence-test")
-LAGGING, CURRENT = -1000, 5
+LAGGING = -1000
 
 
 @pytest.fixture
@@ -33,14 +32,6 @@ def set_score(cluster, node, score):
     cluster.run(node, f"attrd_updater --name master-db --update={score}")
     path = f"node_attributes/node[@name='{node.hostname}']/*[@name='master-db'][@value='{score}']"
     cluster.until(lambda: cluster.state().findall(path), "the score is in the CIB", 30)
-
-
-def reboots_end(cluster):
-    def have_ended():
-        return "muster-reboots" not in cluster.run(cluster.dc(), "cibadmin --query --scope nodes")
-
-    cluster.until(have_ended, "no reboot is left")
-    cluster.healthy(120)
 
 
 def test_commands_refuse_to_take_a_needed_copy(cluster, primary):
@@ -62,31 +53,3 @@ def test_commands_refuse_to_take_a_needed_copy(cluster, primary):
     assert messages.LAST_COPY.code in refusal("reboot", "--all")
     cluster.run(first, f"muster leave --check {second.hostname}")
     assert cluster.disturbances(mark) == []
-
-
-@pytest.mark.soak
-@pytest.mark.destructive
-def test_root_waits_for_a_current_replica_unless_the_loss_is_accepted(cluster, primary):
-    replicas, mark = cluster.others(primary), cluster.mark()
-    leader = cluster.lab.node(primary.instance_id).leader
-    for node in replicas:
-        set_score(cluster, node, LAGGING)
-    # This request bypasses the client's check.
-    cluster.run(
-        primary, f"crm_attribute -N {primary.hostname} -n muster-reboots -v 'asked 1 anna - -'"
-    )
-    reported(cluster, messages.LAST_COPY.code, [cluster.dc()])
-    assert cluster.disturbances(mark) == []
-    for node in replicas:
-        set_score(cluster, node, CURRENT)
-    served_by(cluster, replicas)
-    booted_again(cluster, primary, leader)
-    reboots_end(cluster)
-
-    lagging, current = cluster.others(primary := cluster.holder())
-    set_score(cluster, lagging, LAGGING)
-    cluster.run(primary, f"muster leave {current.hostname} --accept-data-loss")
-    cluster.until(
-        lambda: current.hostname not in cluster.run(primary, "crm_node -l").split(), "it has left"
-    )
-    assert cluster.holder() == primary

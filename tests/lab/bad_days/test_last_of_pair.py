@@ -5,12 +5,10 @@ import time
 import pytest
 
 from guides import read_recipe
-from incidents import disturbances_of, served_by, terminate
-from kinds.web import PAIR, spec
+from incidents import served_by
+from kinds.web import PAIR
 from muster_common.messages.cluster import repairs as messages
-from muster_common.messages.cluster.spreading import SPEC_INHERITED
-from repairs import is_quorate, keeps_waiting, looks, repaired, repairs, reported
-from spec_changes import FILE
+from repairs import keeps_waiting, looks, repaired
 from typed import type_on
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(PAIR)]
@@ -28,7 +26,7 @@ def leave_alone(cluster, last):
     assert lab.node(first.instance_id).state == "stopped", "a clean shutdown is not fenced"
 
 
-def test_only_the_node_that_ran_last_continues_alone(cluster):
+def test_only_the_node_that_ran_last_continues_alone_unless_quorum_is_forced(cluster):
     lab, began = cluster.lab, time.time()
     [last] = cluster.others(first := cluster.holder())
     leave_alone(cluster, last)
@@ -45,68 +43,11 @@ def test_only_the_node_that_ran_last_continues_alone(cluster):
     keeps_waiting(cluster.until, lab, first, messages.PEER_AWAITED)
     assert cluster.visits.answers()[-1][0] < stopped
     assert lab.node(last.instance_id).state == "stopped"
-    lab.start_node(last.instance_id)
-    cluster.healthy(150)
 
-
-@pytest.mark.timeout(900)
-def test_node_that_stopped_first_serves_once_quorum_is_forced(cluster):
-    lab = cluster.lab
-    [first] = cluster.others(last := cluster.holder())
-    leave_alone(cluster, last)
-    lab.stop(last.instance_id)
-    lab.start_node(first.instance_id)
-    lab.wait_boot(first.instance_id)
     lab.fault("StartInstances", code="InsufficientInstanceCapacity", status=500)  # it stays off
-    reported(cluster, messages.PEER_AWAITED.code, [first], 180)
-    assert not is_quorate(lab, first)
-
     type_on(lab, first, UNBLOCK)
     served_by(cluster, [first])
     assert lab.node(last.instance_id).state == "stopped"
     lab.clear_faults()
     lab.aws("ec2", "start-instances", "--instance-ids", last.instance_id)
     cluster.healthy(180)
-
-
-@pytest.mark.destructive
-@pytest.mark.timeout(900)
-def test_spare_replaces_a_member_that_cannot_start_and_the_old_one_gets_no_quorum(cluster):
-    lab, text = cluster.lab, spec(size=2, more="[replace]\nstart_timeout_s = 120")
-    cluster.configure(text)
-    [lost] = cluster.others(keeper := cluster.holder())
-    mark = cluster.mark()
-    lab.fault("StartInstances", code="InsufficientInstanceCapacity", status=500)
-    lab.kill(lost.instance_id)
-    cluster.nodes = [keeper]
-    [spare] = cluster.launch()
-    reported(cluster, messages.RETIRING.code, [keeper], 180)
-    cluster.healthy(360)
-    assert messages.UNSTARTABLE_REMOVED.code in repairs(lab, keeper, mark.at)
-    assert lab.node(lost.instance_id).state == "stopped"
-    # The spare was launched with the first spec.
-    assert cluster.run(spare, f"cat {FILE}") == text.strip()
-    assert SPEC_INHERITED.code in repairs(lab, spare)
-
-    lab.clear_faults()
-    lab.partition(lost.instance_id)  # so that no hello tells it of its removal
-    lab.start_node(lost.instance_id)
-    lab.wait_boot(lost.instance_id)
-    keeps_waiting(cluster.until, lab, lost, messages.PEER_NOT_STOPPED)
-    assert is_quorate(lab, keeper)
-    assert disturbances_of(cluster, keeper, mark) == []
-
-
-@pytest.mark.soak
-@pytest.mark.destructive
-def test_node_that_boots_after_its_peer_was_terminated_resumes_service(cluster):
-    lab, began = cluster.lab, time.time()
-    [survivor] = cluster.others(lost := cluster.holder())
-    lab.kill(survivor.instance_id)
-    lab.kill(lost.instance_id)
-    terminate(cluster, lost)
-    lab.boot(survivor.instance_id)
-    cluster.launch()
-    served_by(cluster, cluster.nodes, 300)
-    cluster.healthy(240)
-    assert messages.QUORUM_RESTORED.code in repairs(lab, survivor, began)

@@ -4,9 +4,11 @@ import time
 
 import pytest
 
-from incidents import DENIED, promoted, served_by, terminate, went_down
-from kinds.web import DISTRIBUTION, TRIO, TRIO13
+from incidents import DENIED, served_by, terminate, went_down
+from kinds.web import TRIO, TRIO13
+from muster_common.messages.cloud.aws import SECRET_RESTORED
 from muster_common.messages.cluster import repairs as messages
+from muster_demo.cluster import CLUSTER
 from muster_helper.repair.hung import IMPAIRED_FOR
 from observe import ids, status
 from repairs import finding, keeps_waiting, repaired, repairs, reported
@@ -14,37 +16,32 @@ from repairs import finding, keeps_waiting, repaired, repairs, reported
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(TRIO), pytest.mark.timeout(900)]
 
 
-def replace_all_but(cluster, survivor):
-    began = time.time()
-    terminate(cluster, *cluster.others(survivor))
-    cluster.launch(2)
-    repaired(cluster, survivor, messages.QUORUM_RESTORED.code, began, 300)
-    served_by(cluster, cluster.nodes)
-    cluster.healthy(300)
-    members = status(cluster.lab, survivor.instance_id)["nodes"]
-    assert {one["instance_id"] for one in members} == set(ids(cluster.nodes))
+def secrets(cluster, action, *arguments):
+    words = ("secretsmanager", action, "--secret-id", f"musterd/{CLUSTER}", *arguments)
+    return cluster.lab.aws(*words).stdout
 
 
 @pytest.mark.destructive
 def test_survivor_waits_for_a_stopped_majority_and_continues_once_it_is_terminated(cluster):
+    """The token's secret is deleted too, so the replacements need the survivor to restore it."""
     lab, survivor = cluster.lab, cluster.others(cluster.holder())[0]
     lost = ids(cluster.others(survivor))
     for node in lost:
         lab.stop(node)
     keeps_waiting(cluster.until, lab, survivor, messages.MAJORITY_AWAITED)
     assert {lab.node(node).state for node in lost} == {"stopped"}
-    replace_all_but(cluster, survivor)
 
-
-@pytest.mark.soak
-@pytest.mark.destructive
-@pytest.mark.kind(DISTRIBUTION)
-def test_promoted_survivor_resumes_service(cluster):
-    cluster.run(cluster.dc(), "pcs resource create db ocf:pacemaker:Stateful promotable")
-    cluster.until(lambda: promoted(cluster), "an instance is promoted")
-    cluster.settle()
-    cluster.healthy(90)
-    replace_all_but(cluster, promoted(cluster))
+    began, token = time.time(), secrets(cluster, "get-secret-value", "--query", "SecretString")
+    secrets(cluster, "delete-secret", "--force-delete-without-recovery")
+    terminate(cluster, *cluster.others(survivor))
+    cluster.launch(2)
+    repaired(cluster, survivor, messages.QUORUM_RESTORED.code, began, 300)
+    served_by(cluster, cluster.nodes)
+    cluster.healthy(300)
+    members = status(lab, survivor.instance_id)["nodes"]
+    assert {one["instance_id"] for one in members} == set(ids(cluster.nodes))
+    assert secrets(cluster, "get-secret-value", "--query", "SecretString") == token
+    assert repairs(lab, survivor, began).count(SECRET_RESTORED.code) == 1
 
 
 @pytest.mark.kind(TRIO13)

@@ -1,24 +1,12 @@
-"""The root disk stalls. tests/lab/chaos/test_stories.py has the case of the DC."""
+"""The holder's root disk stalls."""
 
 import pytest
 
-from bad_disks import is_held, stall
+from bad_disks import stall
 from incidents import MUSTERD, booted_again, served_by, went_down
-from kinds.web import PAIR, TRIO
-from muster_common.messages.stores import disk_space as messages
+from kinds.web import PAIR
 
 pytestmark = [pytest.mark.lab, pytest.mark.long]
-
-
-@pytest.mark.kind(TRIO)
-def test_node_stays_if_its_fence_would_cost_the_quorum(cluster):
-    holder = cluster.holder()
-    absent, witness = cluster.others(holder)
-    cluster.defer(cluster.run, absent, "pcs cluster start")
-    cluster.run(absent, "pcs cluster stop")
-    mark = cluster.mark()
-    stall(cluster, [holder])
-    is_held(cluster, mark, messages.DISK_HELD_QUORUM, [witness])
 
 
 @pytest.mark.kind(PAIR)

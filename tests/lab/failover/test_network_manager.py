@@ -7,12 +7,11 @@ installed on nodes whose address is in a connection file, as on an instance with
 import pytest
 
 import debian_packages
-from kinds.web import DISTRIBUTION
+from kinds.distribution import DISTRIBUTION
 
 pytestmark = [
     pytest.mark.lab,
     pytest.mark.long,
-    pytest.mark.soak,
     pytest.mark.kind(DISTRIBUTION),
     pytest.mark.destructive,
     pytest.mark.timeout(1200),

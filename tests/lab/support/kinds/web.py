@@ -31,4 +31,3 @@ group = "{GROUP}"
 TRIO = Kind("trio", spec())
 TRIO13 = Kind("trio13", spec(), suite="trixie")
 PAIR = Kind("pair", spec(size=2), size=2, suite="trixie")
-DISTRIBUTION = Kind("distribution", spec(distribution=True), suite="trixie")
