@@ -42,10 +42,10 @@ def await_no_finding(cluster):
     )
 
 
-def watch(cluster, node, work, seconds=WATCH):
+def watch(cluster, node, work):
     """Repeat `work`; return each finding that was ever shown, with the seconds until it was."""
     began, seen = time.monotonic(), {}
-    while time.monotonic() - began < seconds:
+    while time.monotonic() - began < WATCH:
         work()
         for finding in findings(cluster, node):
             key = (finding["code"], finding["what"])
