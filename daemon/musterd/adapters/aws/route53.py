@@ -1,6 +1,6 @@
 """Reads and creates the Route 53 records for the names of `[[address]]`."""
 
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from botocore.exceptions import ClientError
 from typing_extensions import override
@@ -15,9 +15,6 @@ from muster_spec.spec.sections.addresses import DnsName
 from musterd.adapters.aws.session import Aws, error_code
 from musterd.interfaces.ports import HostedZones
 
-if TYPE_CHECKING:
-    from botocore.client import BaseClient
-
 _SAME_NAME = "10"  # record sets: a name has one for each of a few types
 _NO_ZONE = {"NoSuchHostedZone", "InvalidInput"}  # the latter for a malformed id
 
@@ -31,7 +28,6 @@ class Route53(HostedZones):
 
     def __init__(self, aws: Aws) -> None:
         self._aws = aws
-        self._kept: BaseClient | None = None
 
     @override
     async def record_of(self, name: DnsName) -> str:
@@ -61,7 +57,7 @@ class Route53(HostedZones):
         changes = [{"Action": "CREATE", "ResourceRecordSet": each} for each in sets]
 
         def create() -> None:
-            client: Any = self._client()
+            client: Any = self._aws.route53()
             try:
                 client.change_resource_record_sets(
                     HostedZoneId=name.hosted_zone, ChangeBatch={"Changes": changes}
@@ -74,7 +70,7 @@ class Route53(HostedZones):
 
     def _sets(self, name: DnsName, most: str, start: str = "") -> list[dict[str, Any]]:
         """Return the zone's record sets from `start` on, by default from the zone's apex."""
-        client: Any = self._client()
+        client: Any = self._aws.route53()
         begin = {"StartRecordName": start} if start else {}
         try:
             answer = client.list_resource_record_sets(
@@ -87,11 +83,6 @@ class Route53(HostedZones):
             raise CloudError(CloudErrorKind.WRONG, unknown) from error
         found: list[dict[str, Any]] = answer["ResourceRecordSets"]
         return found
-
-    def _client(self) -> "BaseClient":
-        if self._kept is None:
-            self._kept = self._aws.route53()
-        return self._kept
 
 
 def _is_of(one: dict[str, Any], name: DnsName) -> bool:

@@ -49,6 +49,7 @@ _INCOMPLETE = (LookupError, TypeError, ValueError, AttributeError)
 # Created on demand. In a lost zone many calls hang at once, and must not delay the others.
 _THREADS = 16
 ROLE_SECONDS = 3600  # AWS's maximum for role chaining
+RENEWAL_SECONDS = 30.0  # between renewals after a denial; each loads botocore's models again
 
 
 class _LeanModels(JSONFileLoader):
@@ -87,6 +88,7 @@ class Aws:
         self._session, self._tls = _create_session(), shared_tls.create_context()
         self._ec2: dict[str, tuple[EC2Client, float]] = {}  # by role; creation time (monotonic)
         self._kept: dict[str, BaseClient] = {}  # by service
+        self._renewal_due = 0.0  # monotonic
         self._making = threading.Lock()  # botocore's clients are thread-safe, creating them is not
         self._config = Config(
             connect_timeout=3,
@@ -145,9 +147,8 @@ class Aws:
         return given["AccessKeyId"], given["SecretAccessKey"], given["SessionToken"]
 
     def route53(self) -> "BaseClient":
-        """Create a client for Route 53, which is one service for all regions of a partition."""
-        with self._making:
-            return self._create_client("route53")
+        """Return the client of Route 53. Raises NoCredentialsError, as `ec2` does."""
+        return self._client("route53")
 
     def auto_scaling(self) -> Any:
         """Return the client of EC2 Auto Scaling. Raises NoCredentialsError, as `ec2` does."""
@@ -193,6 +194,7 @@ class Aws:
             why = f"no response within {self._deadline:.0f} s"
             raise aws_errors.unanswered(doing, why) from None
         except ClientError as error:
+            self._renew_if_blocked(error)
             raise cloud_error(error, doing) from error
         except (BotoCoreError, ResponseParserError, *_INCOMPLETE) as error:
             if invalid := aws_errors.invalid_proxy(os.environ):
@@ -203,6 +205,14 @@ class Aws:
             raise CloudError(
                 CloudErrorKind.WRONG, messages.NOT_AWS(action=doing, why=why)
             ) from error
+
+    def _renew_if_blocked(self, error: ClientError) -> None:
+        """Fetch credentials again if the role cannot read whether the instance has another one."""
+        is_denied = error_code(error) in {"UnauthorizedOperation", "AuthFailure"}
+        now = monotonic()
+        if is_denied and error.operation_name == "DescribeInstances" and now >= self._renewal_due:
+            self._renewal_due = now + RENEWAL_SECONDS
+            self.renew_credentials()
 
     def close(self) -> None:
         """Shut down the threads; a hung call ends at its own timeout."""

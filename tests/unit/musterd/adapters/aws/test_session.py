@@ -14,7 +14,7 @@ from botocore.httpsession import DEFAULT_CA_BUNDLE
 from fake_ec2.faults import Fault
 from muster_common.errors import CloudError
 from muster_common.messages.cloud import aws as messages
-from musterd.adapters.aws import clock_skew
+from musterd.adapters.aws import clock_skew, session
 
 
 @pytest.fixture(autouse=True)
@@ -98,3 +98,31 @@ async def test_no_error_has_the_password_of_a_proxy(aws, monkeypatch, sign):
     assert failed.value.code == expected.code
     printed = "".join(traceback.format_exception(failed.value))
     assert not [part for part in ("Tulip", "Harbor") if part in printed]
+
+
+async def test_blocked_role_gives_way_to_the_instances_new_one(region, aws, monkeypatch):
+    """A blocked role cannot read that the instance has another profile."""
+
+    async def keys_after_denial(action, call):
+        region.faults.add(Fault(action, code="UnauthorizedOperation", status=403))
+        with pytest.raises(CloudError):
+            await aws.run(lambda: getattr(aws.ec2(), call)(), f"ec2:{action}")
+        clients = aws.ec2(), aws.route53()
+        return {client._request_signer._credentials.access_key for client in clients}
+
+    former = os.environ["AWS_ACCESS_KEY_ID"]
+    await describe(aws)
+    monkeypatch.setenv("AWS_ACCESS_KEY_ID", "NEW")
+    assert await keys_after_denial("DescribeVolumes", "describe_volumes") == {former}
+    assert await keys_after_denial("DescribeInstances", "describe_instances") == {"NEW"}
+
+
+async def test_lasting_denial_does_not_create_a_session_for_each_call(region, aws, monkeypatch):
+    region.faults.add(Fault("DescribeInstances", code="UnauthorizedOperation", status=403))
+    clients = []
+    for now in (1000.0, 1001.0, 1000.0 + session.RENEWAL_SECONDS):
+        monkeypatch.setattr(session, "monotonic", lambda now=now: now)
+        with pytest.raises(CloudError):
+            await describe(aws)
+        clients.append(aws.ec2())
+    assert [client is clients[0] for client in clients] == [True, True, False]
