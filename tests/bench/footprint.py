@@ -37,7 +37,6 @@ def main() -> int:
     parser = options.parser("footprint", __doc__, "benchrest")
     parser.add_argument("--seconds", type=float, default=300.0, help="of rest (default 300)")
     parser.add_argument("--no-calls", action="store_true", help="skip the minute of EC2 calls")
-    parser.add_argument("--busy", action="store_true", help="no CPU limit: a short rest is noisy")
     side_by_side.add_option(parser)
     asked = parser.parse_args()
     try:
@@ -57,8 +56,6 @@ def main() -> int:
     if asked.write:
         tables.write("footprint", text)
     exceeded = exceeded_limits(usage[CURRENT], reads, usage.get(OLDER))
-    if asked.busy:
-        exceeded.pop(f"the ratio of {CPU}", None)
     for name, (value, limit) in exceeded.items():
         print(f"footprint: {name} is {value:.2f}, the limit is {limit}", file=sys.stderr)
     return 1 if exceeded else 0

@@ -46,9 +46,3 @@ def fill(command: str, **values: str) -> str:
     """Replace placeholders, which are written NODE, NODE... or $NODE."""
     pattern = rf"\$?\b({'|'.join(values)})\b(\.\.\.)?"
     return re.sub(pattern, lambda found: values[found[1]], command) if values else command
-
-
-def read_task(task: str) -> list[str]:
-    """Return the commands in one row of the table of planned work."""
-    [row] = re.findall(rf"(?m)^\| {re.escape(task)} \|.*", page("reference/operations"))
-    return re.findall(r"`(sudo [^`]+)`", row)

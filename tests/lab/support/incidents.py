@@ -41,14 +41,6 @@ def place(cluster, node, resource=GROUP):
         cluster.run(node, f"{tool} --clear")
 
 
-def rotate_corosync_key(cluster, node):
-    """As docs/reference/security-peers.md describes. Corosync may lose a busy member over it."""
-    cluster.run(node, "muster maintenance on; pcs cluster authkey corosync")
-    time.sleep(30)
-    cluster.run(node, "muster maintenance off")
-    cluster.healthy()
-
-
 def terminate(cluster, *nodes):
     """Terminate nodes, and no longer expect them in the cluster."""
     for node in ids(nodes):

@@ -3,16 +3,15 @@
 HEAD = '[cluster]\nname = "web"\nsize = 2\n'
 
 
-def resources(count, first=0, nodes=(), units=()):
+def resources(count, nodes=(), units=()):
     """Return `count` resources and about as many constraints, as TOML.
 
     Args:
         count: a multiple of 10.
-        first: the number of the first resource.
         nodes: names for location constraints.
         units: systemd units, which replace some of the agents.
     """
-    return "".join(_ten(start, nodes, units) for start in range(first, first + count, 10))
+    return "".join(_ten(start, nodes, units) for start in range(0, count, 10))
 
 
 def _ten(start, nodes, units):

@@ -5,9 +5,8 @@ import json
 from muster_api.constants import Exit
 from muster_demo.cluster import CLUSTER
 from muster_lab.client import CHECKOUT
-from spec_changes import FILE, authorize
 
-SAME, PENDING, DRIFT = 0, 2, 6  # the exit codes of `muster plan`
+SAME = 0  # the exit code of `muster plan`
 
 
 def attempt(cluster, node, script):
@@ -33,14 +32,6 @@ def doctor(cluster, node, key="code", **wanted):
     """Return one field of each of the doctor's checks that has the wanted values."""
     checks = json.loads(attempt(cluster, node, "muster doctor --json").stdout)["checks"]
     return [check[key] for check in checks if wanted.items() <= check.items()]
-
-
-def join(cluster, spec, *nodes):
-    """Give nodes (default: all) a spec, and leave its validation to musterd."""
-    authorize(cluster.lab, cluster.nodes[0].instance_id, spec)
-    for node in nodes or cluster.nodes:
-        cluster.run(node, f"install -g musterd -m 0640 /dev/stdin {FILE}", spec)
-        cluster.run(node, "muster join --no-check")
 
 
 def allow_workstation(cluster, *kinds, name=CLUSTER):

@@ -1,11 +1,10 @@
 """Checks for a founding with faults: what its nodes wait for, and that one cluster results."""
 
-import json
 import re
 import subprocess
 
 from muster_kills.proof import equal_files, one_cluster
-from observe import said, until, wait_for
+from observe import until, wait_for
 
 STEP, FOUNDING = 120.0, 240.0  # timeouts in seconds
 
@@ -18,12 +17,6 @@ def waits_with(lab, node, *words):
         return all(word in f"{now['reason']} {now['next']}" for word in words)
 
     return until(lab, node, wanted, STEP)
-
-
-def phases(lab, node):
-    """Return every phase that the node has been in since its musterd started."""
-    lines = said(lab, node, "muster", "events", "--json").splitlines()
-    return {json.loads(line)["phase"] for line in lines}
 
 
 def assert_founded_once(lab, members):

@@ -4,10 +4,6 @@ from clusters import Kind
 from kinds import web
 
 
-def spec(more=""):
-    return web.spec(size=2, more=f"[remote]\nmax = 2\nmembers = 2\n{more}")
-
-
 def remote_of(cluster):
     return cluster.nodes[2]
 
@@ -22,4 +18,5 @@ def _launch(lab):
     lab.launch(1, **REMOTE.options)
 
 
-REMOTE = Kind("remote", spec(), size=2, launch=_launch)
+_SPEC = web.spec(size=2, more="[remote]\nmax = 2\nmembers = 2\n")
+REMOTE = Kind("remote", _SPEC, size=2, launch=_launch)
