@@ -8,6 +8,7 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -18,7 +19,7 @@ from guides import blocks, commands, page
 from muster_lab.client import CHECKOUT, Lab
 from muster_lab.image import newest_package
 from muster_lab.recipe import suite
-from observe import bring, ids, own_lab, said, status, until, wait_for
+from observe import bring, ids, own_lab, said, status, until, wait_for, wait_until
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(2400)]
 
@@ -64,7 +65,7 @@ ELSEWHERE = {
 SETUP = [
     each for each in blocks("reference/aws-cli", "sh") if re.search("^aws ", each, re.MULTILINE)
 ]
-ON_EVERY_MEMBER = "sudo sh -c '(echo pacemaker"
+ON_EVERY_MEMBER = ("sudo pcs pcsd deauth", "sudo sh -c '(echo pacemaker")
 # Exit codes besides 0 that are an answer.
 ALSO = {
     "muster doctor": {1},  # it found something
@@ -248,3 +249,5 @@ def test_commands_of_the_guides_succeed(web: QuickStart) -> None:
     assert web.wrong == []
     assert skipped == ELSEWHERE.keys()
     wait_for(lab, "healthy", web.nodes)
+    reach = partial(lab.run, first, "pcs", "status", "pcsd", check=False)
+    wait_until(lab, lambda: reach().returncode == 0, "pcs reaches all with its new token")
