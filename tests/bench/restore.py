@@ -117,6 +117,7 @@ def main():
     usual = "shared_buffers = 128MB\nmin_wal_size = 80MB\nmax_wal_size = 1GB\n"
     for scale in options.scale:
         with pytest.MonkeyPatch.context() as patch:
+            patch.setattr(postgresql_servers, "choose_volume", lambda: "/tmp")  # a real disk
             patch.setattr(postgresql_servers, "SEGMENT_MIB", 16)
             patch.setattr(postgresql_servers, "SETTINGS", postgresql_servers.SETTINGS + usual)
             for fake in (postgresql_servers, postgresql_agents):  # their logs are for failed tests

@@ -5,6 +5,7 @@ Jobs are processes, so the CIB is a directory.
 
 import math
 import os
+import time
 from contextlib import contextmanager, suppress
 
 from muster_agent import ocf
@@ -14,6 +15,7 @@ from muster_agent.postgresql.pacemaker import NEVER, REPLICA, SCORE, Member, Pac
 from muster_agent.postgresql.programs import Job, StepError
 from muster_agent.postgresql.replication import wal_end
 from muster_agent.postgresql.rules import Record, Voters
+from muster_agent.postgresql.runtime import Runtime
 from muster_agent.postgresql.settings import configuration, startup, tuning
 from muster_common.errors import AgentError
 from postgresql_servers import PORTS, wait_for
@@ -186,6 +188,8 @@ def agents(members, monkeypatch):
     made = Agents(members)
     made.found()
     made.play_pacemaker(monkeypatch)
+    # Only the pauses between polls are longer.
+    monkeypatch.setattr(Runtime, "sleep", lambda _, seconds: time.sleep(min(seconds, 1)))
     monkeypatch.setattr(server, "_OPENING", 1)
     monkeypatch.setattr(wal_end, "_STILL", 0.5)
     monkeypatch.setattr(actions, "SOCKETS", members.root)

@@ -27,6 +27,7 @@ from muster_common.postgresql.options import Options
 
 PORTS = {"a": 5401, "b": 5402, "c": 5403}
 SEGMENT_MIB = 1
+MEMORY = Path("/dev/shm")
 SETTINGS = """listen_addresses = ''
 fsync = off
 shared_buffers = 2MB
@@ -46,11 +47,24 @@ def wait_for(wanted, pause=0.05):
         time.sleep(pause)
 
 
+def choose_volume():
+    """Prefer memory: backups sync thousands of files, and no test cuts a disk's power."""
+    return MEMORY if shutil.disk_usage(MEMORY).free > 4 << 30 else Path("/tmp")
+
+
 def make_root():
     """Return a new directory of user postgres."""
-    root = Path(tempfile.mkdtemp(prefix="muster-pg-", dir="/tmp"))
+    root = Path(tempfile.mkdtemp(prefix="muster-pg-", dir=choose_volume()))
     os.chown(root, *pwd.getpwnam(programs.USER)[2:4])
     return root
+
+
+def run_without_fork(argv, *, user=None, group=None, extra_groups=None, run=subprocess.run, **how):
+    """Let setpriv change the user. For that, `subprocess` would copy pytest's large process."""
+    if user is None or not shutil.which(argv[0], path=programs.ENVIRONMENT["PATH"]):
+        return run(argv, user=user, group=group, extra_groups=extra_groups, **how)
+    groups = f"--groups={','.join(map(str, extra_groups))}"
+    return run(["setpriv", f"--reuid={user}", f"--regid={group}", groups, "--", *argv], **how)
 
 
 @functools.cache
@@ -182,6 +196,7 @@ def members(monkeypatch, major=None):
     monkeypatch.setattr(server, "RUN_ROOT", root / "run")
     logged = ("sh", "-c", 'exec "$@" >>"$0" 2>&1')
     monkeypatch.setattr(processes, "systemd_command", lambda name: (*logged, f"{root}/{name}.log"))
+    monkeypatch.setattr(subprocess, "run", run_without_fork)
     monkeypatch.setattr(server, "SOCKETS", root)
     monkeypatch.setattr(programs.syslog, "syslog", lambda *_: None)
     monkeypatch.setattr(

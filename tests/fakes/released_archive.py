@@ -9,6 +9,7 @@ import time
 from contextlib import ExitStack
 from datetime import UTC, datetime
 from pathlib import Path
+from tempfile import mkdtemp
 
 import pytest
 
@@ -55,7 +56,14 @@ def _commit_and_restore(agents, operator):
 
 
 def _main(target, result):
+    def make_root():
+        """Stay on the target's volume."""
+        root = Path(mkdtemp(prefix="muster-pg-", dir=Path(target).parents[1]))
+        shutil.chown(root, "postgres", "postgres")
+        return root
+
     with pytest.MonkeyPatch.context() as patch, ExitStack() as stack:
+        patch.setattr(postgresql_servers, "make_root", make_root)
         # A stop ends every process in the resource's scopes, so no lab's server may match.
         patch.setattr(processes, "_unit_prefix", lambda name: f"test-{os.getpid()}-{name}-")
         stack.enter_context(postgresql_memory.releasing(patch))
