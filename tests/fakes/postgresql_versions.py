@@ -27,14 +27,33 @@ RHEL_PROGRAMS = {
     "postgresql-contrib": "oid2name pg_amcheck pg_archivecleanup pg_test_fsync pg_test_timing"
     " pg_waldump pgbench vacuumlo",
 }
+_REQUESTED = os.environ.get("MUSTER_POSTGRESQL", "").split()
 VARIANTS = [
     pytest.param(None, id=pytest.HIDDEN_PARAM),
     *(
-        pytest.param(major, id=f"pg{major}", marks=[pytest.mark.long, pytest.mark.soak])
-        for major in (OLDEST, "15", NEWEST, *os.environ.get("MUSTER_POSTGRESQL", "").split())
-        if major != _INSTALLED.parent.name
+        pytest.param(major, id=f"pg{major}", marks=pytest.mark.long)
+        for major in sorted({OLDEST, "15", NEWEST, *_REQUESTED} - {_INSTALLED.parent.name})
     ),
 ]
+
+
+def is_wanted(item):
+    """Return whether a test runs with the versions of its parameters.
+
+    With others than the host's, only those with the marker `versions` do, unless the environment
+    asks for more. The oldest and the newest server get such a pgBackRest.
+    """
+    given = item.callspec.params if hasattr(item, "callspec") else {}
+    major, pgbackrest = given.get("major"), given.get("repository")
+    if not major and pgbackrest != "trixie":
+        return True
+    unpaired = {(OLDEST, "trixie"), *((each, "installed") for each in NEWER)}
+    if (major, pgbackrest) in unpaired or given.get("servers") == "modelled":
+        return False
+    if major in _REQUESTED or "MUSTER_ALL_CASES" in os.environ:
+        return True
+    marker = item.get_closest_marker("versions")
+    return marker is not None and (not marker.args or (major or pgbackrest) in marker.args)
 
 
 def list_programs():

@@ -1,5 +1,7 @@
 """Real PostgreSQL servers and their agents, without nodes."""
 
+from pathlib import Path
+
 import pytest
 
 import newer_pgbackrest
@@ -13,22 +15,22 @@ from postgresql_fixtures import no_cluster as no_cluster
 from postgresql_fixtures import node as node
 from postgresql_fixtures import own_scopes as own_scopes
 from postgresql_restores import Operator
-from postgresql_versions import NEWER, OLDEST, VARIANTS
+from postgresql_versions import VARIANTS, is_wanted
+
+
+def pytest_configure(config):
+    """Declare the marker that selects other versions."""
+    config.addinivalue_line(
+        "markers",
+        'versions(*NAMES): also runs with these, such as "13" for PostgreSQL or "trixie" for'
+        " pgBackRest; without names, with all",
+    )
 
 
 def pytest_collection_modifyitems(items):
-    """Pair the oldest and the newest server with such a pgBackRest. The model has no versions."""
-
-    def is_paired(item):
-        given = item.callspec.params if hasattr(item, "callspec") else {}
-        if given.get("servers") == "modelled":
-            return given.get("major") is None
-        if given.get("major") and "seed" in given:  # one life each; odd seeds have the newer one
-            return given["seed"] == (1 if given["major"] in NEWER else 0)
-        unpaired = {(OLDEST, "trixie"), *((major, "installed") for major in NEWER)}
-        return (given.get("major"), given.get("repository")) not in unpaired
-
-    items[:] = filter(is_paired, items)
+    """Leave out the variants for other versions that nobody has asked for."""
+    folder = Path(__file__).parent
+    items[:] = (each for each in items if folder not in each.path.parents or is_wanted(each))
 
 
 @pytest.fixture(scope="session", params=VARIANTS)

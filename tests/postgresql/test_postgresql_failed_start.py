@@ -64,6 +64,7 @@ def test_start_without_a_server_has_failed_whatever_pg_ctl_says(server, monkeypa
 
 
 @pytest.mark.long
+@pytest.mark.versions("18")  # its pg_ctl reports success
 def test_cleanly_stopped_standby_does_not_start_without_its_library(members):
     members.copy(b := members.b)
     members.stop(b)

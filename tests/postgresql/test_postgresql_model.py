@@ -385,5 +385,6 @@ def standby_without_its_last_checkpoint_is_closed_until_it_gets_it(servers):
         standby_without_its_last_checkpoint_is_closed_until_it_gets_it,
     ],
 )
+@pytest.mark.versions
 def test_server(servers, script):
     servers.play(script)

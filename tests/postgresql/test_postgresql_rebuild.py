@@ -169,6 +169,7 @@ def has_own_data(member):
 
 
 @pytest.mark.long
+@pytest.mark.versions("13")  # its pg_basebackup has no --target
 def test_no_standby_deletes_its_data_while_a_page_of_the_primary_is_damaged(outdated):
     a, b, c = outdated.a, outdated.b, outdated.c
     [[table]] = a.query("SELECT pg_relation_filepath('public.old')")
@@ -432,6 +433,7 @@ def follow(member):
 
 
 @pytest.mark.long
+@pytest.mark.versions
 def test_former_primary_is_rewound(members, diverged):
     follow(diverged)
     assert storage.is_usable(diverged, members.record)

@@ -148,6 +148,7 @@ def test_time_shortly_before_a_failover_is_restorable(agents, operator, is_segme
     assert agents.rows(successor) == [1, 2]
 
 
+@pytest.mark.versions
 def test_archive_is_restorable_after_a_restore_with_a_prepared_transaction(
     agents, operator, monkeypatch
 ):

@@ -5,33 +5,24 @@ See tests/fakes/restore_lives.py. Odd seeds use Debian 13's pgBackRest.
 
 import shutil
 from pathlib import Path
-from tempfile import TemporaryDirectory, mkdtemp
+from tempfile import TemporaryDirectory
 
 import pytest
 
+import by_commit
 import newer_pgbackrest
-import postgresql_servers
 from muster_agent.postgresql import programs
 from postgresql_archive import add_archive
 from postgresql_restores import Operator
+from postgresql_versions import NEWER, OLDEST
 from restore_lives import Life, make_unreliable
 
 pytestmark = [pytest.mark.system, pytest.mark.timeout(3600)]
 
 
-@pytest.fixture(autouse=True)
-def in_memory(monkeypatch):
-    def make_root():
-        shutil.chown(root := mkdtemp(prefix="muster-pg-", dir="/dev/shm"), programs.USER)
-        return Path(root)
-
-    if shutil.disk_usage("/dev/shm").free > 4 << 30:
-        monkeypatch.setattr(postgresql_servers, "make_root", make_root)
-
-
 @pytest.fixture
-def life(seed, agents, monkeypatch):
-    if seed % 2:
+def life(seed, major, agents, monkeypatch):
+    if major in NEWER or (seed % 2 and major != OLDEST):
         newer_pgbackrest.use(monkeypatch)
     with TemporaryDirectory(dir="/tmp") as folder:
         shutil.chown(folder, programs.USER)
@@ -49,8 +40,7 @@ def test_short_life(life):
 
 
 @pytest.mark.long
-@pytest.mark.soak
-@pytest.mark.parametrize("seed", range(25), ids="seed{:02}".format)
+@pytest.mark.parametrize("seed", by_commit.seeds(3), ids="seed{}".format)
 def test_life(life):
     life.run(restores=8)
     print(life.outcomes)

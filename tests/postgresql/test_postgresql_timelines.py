@@ -121,6 +121,7 @@ def promote_by_hand_as_in_an_earlier_release(agents, member):
 @pytest.mark.slow
 @pytest.mark.system
 @pytest.mark.usefixtures("repository", "sandbox")
+@pytest.mark.versions("trixie")  # it checks the timeline of a backup
 def test_restore_ignores_a_timeline_that_the_cluster_has_not_promoted(agents):
     agents.commit(agents.a, 1)
     promote_by_hand_as_in_an_earlier_release(agents, agents.c)

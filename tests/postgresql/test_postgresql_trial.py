@@ -65,6 +65,7 @@ def test_trial_names_the_setting_and_leaves_nothing_behind(members, name, value)
 
 
 @pytest.mark.long
+@pytest.mark.versions("13")  # it does not tell how much memory it needs
 def test_huge_pages_must_be_reserved(members, monkeypatch, tmp_path):
     (tmp_path / "meminfo").write_text(
         "MemTotal: 800000 kB\nMemAvailable: 400000 kB\nHugePages_Total: 8\nHugepagesize: 2048 kB\n"
@@ -83,6 +84,7 @@ def test_preview_tells_reload_from_restart(members):
     assert missing["refused"].startswith("none_such: ")
 
 
+@pytest.mark.versions("18")  # CREATEROLE grants less
 def test_owner_manages_its_own_roles_and_gets_extensions(members, monkeypatch):
     notes = []
     monkeypatch.setattr(Pacemaker, "note", lambda _, _view, _topic, value: notes.append(value))

@@ -58,6 +58,7 @@ def test_end_follows_large_records_segment_switches_and_timelines(members):
 
 
 @pytest.mark.long
+@pytest.mark.versions  # the agent reads the format of WAL
 def test_wal_behind_a_hole_does_not_count_and_unreadable_wal_is_no_end(members):
     a, b = members.a, members.b
     a.query("ALTER SYSTEM SET max_wal_size = '64MB'")

@@ -12,7 +12,7 @@ from muster_agent.postgresql.restore.search import find_stop
 from muster_agent.postgresql.rules import parse_lsn
 from muster_agent.postgresql.timelines import History
 
-pytestmark = [pytest.mark.slow, pytest.mark.system]
+pytestmark = [pytest.mark.slow, pytest.mark.system, pytest.mark.versions]
 
 SIZE = 1 << 20
 SWITCH = "SELECT pg_walfile_name(pg_switch_wal())"
