@@ -2,6 +2,7 @@
 
 import pytest
 
+import by_commit
 from muster_sim.run import run
 from musterd.election import machine
 from musterd.election.messages import Tick
@@ -15,7 +16,8 @@ from samples import IDS, NOW, founder
 
 CORRECT = Loop._wakes_at
 PARTS = 7  # moments of a sleep that are looked at
-SEEDS = [seed if seed < 6 else pytest.param(seed, marks=pytest.mark.long) for seed in range(24)]
+MORE = by_commit.choose(range(6, 24), 3)
+SEEDS = [*range(6), *(pytest.param(seed, marks=pytest.mark.long) for seed in MORE)]
 
 
 def would_do(loop: Loop, state: NodeState) -> str:

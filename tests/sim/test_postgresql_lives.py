@@ -25,6 +25,6 @@ def test_seed_determines_the_life():
 @pytest.mark.long
 @pytest.mark.parametrize("defect", broken.DEFECTS, ids=lambda defect: defect.name)
 def test_lives_expose_each_defect(defect):
-    verdict = defect.seek(2000)
+    verdict = defect.seek([*defect.likely, *range(2000)])
     assert verdict is not None
     assert not live(verdict.seed).problem

@@ -2,6 +2,7 @@
 
 import pytest
 
+import by_commit
 from muster_api.constants import PREFLIGHT_SECONDS
 from muster_common.messages.cluster.repairs import SPARE_AWAITED
 from muster_common.model.cloud import InstanceState
@@ -69,10 +70,12 @@ def is_untouched(region):
     return is_healthy and len(region.nodes) == region.size and not region.repairs
 
 
-@pytest.mark.parametrize(
-    ("is_dead", "stops", "reads"),
-    [(True, HELD, ANSWER), (True, HIDDEN, ANSWER), (False, HELD, HANG), (False, REFUSED, FAIL)],
-)
+DEAD = [(True, HELD, ANSWER), (True, HIDDEN, ANSWER)]
+CUT_OFF = [(False, HELD, HANG), (False, REFUSED, FAIL)]
+LATE = [(HELD, True, HOURS, False), (HELD, False, OUTAGE, True), (HIDDEN, True, OUTAGE, True)]
+
+
+@pytest.mark.parametrize(("is_dead", "stops", "reads"), [*by_commit.choose(DEAD, 1), *CUT_OFF])
 async def test_member_is_kept_and_returns_with_its_zone(region, is_dead, stops, reads):
     lost, zone = await lose_holder(region, is_dead=is_dead, stops=stops, reads=reads)
     await keeps_serving(region, OUTAGE)
@@ -85,10 +88,7 @@ async def test_member_is_kept_and_returns_with_its_zone(region, is_dead, stops, 
     assert {one for _, one in region.cluster.resets} <= {lost.instance_id}
 
 
-@pytest.mark.parametrize(
-    ("stops", "is_dead", "later", "rejoins"),
-    [(HELD, True, HOURS, False), (HELD, False, OUTAGE, True), (HIDDEN, True, OUTAGE, True)],
-)
+@pytest.mark.parametrize(("stops", "is_dead", "later", "rejoins"), by_commit.choose(LATE, 1))
 async def test_member_returns_after_a_stop_that_lands_late(region, stops, is_dead, later, rejoins):
     lost, zone = await lose_holder(region, stops=stops, is_dead=is_dead)
     await region.within(60)

@@ -111,7 +111,7 @@ def _broken_agent(seeds: int) -> int:
     """Find each defect of the PostgreSQL agent by random lives."""
     missed = 0
     for defect in broken_agent.DEFECTS:
-        verdict = defect.seek(seeds)
+        verdict = defect.seek(range(seeds))
         missed += verdict is None
         outcome = f"seed {verdict.seed}: {verdict.problem}" if verdict else "not found"
         print(f"{defect.name}: {outcome}", flush=True)

@@ -17,11 +17,12 @@ class Defect:
     name: str
     breaks: str  # text of the violated invariant
     patches: tuple
+    likely: tuple = ()  # seeds that have exposed it; a change of the code may give them other lives
 
     def seek(self, seeds):
-        """Return the first of so many lives that violates the invariant, or None."""
+        """Return the life of the first of these seeds that violates the invariant, or None."""
         with patched(self.patches):
-            verdicts = map(life.live, range(seeds))
+            verdicts = map(life.live, seeds)
             return next((verdict for verdict in verdicts if self.breaks in verdict.problem), None)
 
 
@@ -109,5 +110,6 @@ DEFECTS = (
                 lambda cluster, _view, _record, known: {cluster.node} - {*known},
             ),
         ),
+        likely=(153,),
     ),
 )
