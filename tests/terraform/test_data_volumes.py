@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+import shlex
 
 import pytest
 from tests.terraform.test_recoverable_data import type_in
@@ -18,6 +19,7 @@ from opentofu import Tofu
 pytestmark = [pytest.mark.long, pytest.mark.timeout(1500)]
 
 LIST, DELETE = read_recipe("reference/terraform", "Data volumes")
+_, _, REPLACE, _ = read_recipe("reference/replacing-nodes", "With Terraform")
 
 
 async def test_no_change_deletes_or_detaches_a_data_volume(region, aws, tmp_path):
@@ -41,7 +43,8 @@ async def test_no_change_deletes_or_detaches_a_data_volume(region, aws, tmp_path
 
     tofu.variables |= {"node_count": 2, "spec": {"cluster": {"size": 2}}}
     tofu.variables["data_volume"] = {"size_gib": 60}
-    await asyncio.to_thread(tofu.apply, "-replace=aws_instance.node[0]")
+    _, _, option = shlex.split(REPLACE.replace("module.cluster.", ""))
+    await asyncio.to_thread(tofu.apply, option)
     [new] = volumes() - first
     assert (volumes(), region.estate.volumes[new].size) == ({*first, new}, 60)
     in_use = [each for each in map(region.estate.volumes.get, volumes()) if each.attachments]

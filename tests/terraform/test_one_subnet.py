@@ -12,15 +12,12 @@ from fake_ec2.testing import ca_directory as ca_directory
 from fake_ec2.testing import machines as machines
 from fake_ec2.testing import region as region
 from fake_ec2.testing import timing as timing
-from guides import read_recipe
 from opentofu import Tofu
-from typed import type_in
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(1500)]
 
 ADDRESS, SECRET = "127.10.0.100", {"SecretId": "musterd/web"}
 VERSION = "module.cluster.aws_secretsmanager_secret_version.token[0]"
-_, _, REPLACE, _ = read_recipe("reference/replacing-nodes", "With Terraform")
 
 
 @pytest.fixture
@@ -33,7 +30,7 @@ async def tofu(region, aws, tmp_path):
     return made
 
 
-async def test_fenced_holder_of_elastic_ip_reaches_aws_and_a_node_is_replaced(tofu, region, aws):
+async def test_fenced_holder_of_the_elastic_ip_still_reaches_aws(tofu, region, aws):
     await asyncio.to_thread(tofu.apply)
     holder = (await region.settled(region.describe()[0].instance_id)).instance_id
     place = {"NetworkInterfaceId": region.estate.instance(holder).interface.interface_id}
@@ -47,10 +44,6 @@ async def test_fenced_holder_of_elastic_ip_reaches_aws_and_a_node_is_replaced(to
     services = ("ec2", "secretsmanager", "monitoring", "ssm", "ssmmessages", "autoscaling")
     assert [each for each in services if not region.estate.internet.reaches(holder, each)] == []
     assert await asyncio.to_thread(tofu.changes) == {}
-
-    tofu.environment["TF_INPUT"] = "1"
-    await asyncio.to_thread(type_in, tofu, REPLACE)
-    assert sorted(one.alive for one in region.estate.instances.values()) == [False, *[True] * 3]
 
 
 async def rotate(aws):
