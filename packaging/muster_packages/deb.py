@@ -11,7 +11,7 @@ from pathlib import Path
 
 from muster_packages import libraries, pages, tree
 from muster_packages.checkout import Checkout, digest, is_intact, publish
-from muster_packages.distribution import Target, debian
+from muster_packages.distribution import Target
 from muster_packages.errors import PackagingError
 
 SCRIPTS = ("preinst", "postinst", "prerm", "postrm")
@@ -26,17 +26,16 @@ muster ({version}) {suite}; urgency=medium
 COMPRESSION = ("-Zzstd", "-z12")
 
 
-def build(checkout: Checkout, target: Target | None = None) -> Path:
+def build(checkout: Checkout, target: Target) -> Path:
     """Build dist/muster_VERSION+deb12_amd64.deb, unless it is up to date.
 
     Args:
         checkout: the sources.
-        target: the build target; by default the Debian suite whose Python runs this.
+        target: its distribution and processor.
 
     Raises:
         PackagingError: dpkg-deb is missing or failed.
     """
-    target = target or debian()
     # Higher for a later release of Debian: an upgrade of the system replaces the package.
     version = f"{checkout.version}+{target.distribution.name}"
     package = checkout.dist / f"muster_{version}_{target.architecture}.deb"

@@ -1,7 +1,6 @@
 """Package targets: distributions and processor architectures."""
 
 import platform
-import sys
 from dataclasses import dataclass, replace
 
 from muster_packages.errors import PackagingError
@@ -137,20 +136,15 @@ def chosen(kind: str, release: str, machine: str = "") -> Target:
     raise PackagingError(f"cannot build for {machine!r}: ARCH is {' or '.join(ARCHITECTURES)}")
 
 
-def debian(suite: str = "") -> Target:
+def debian(suite: str) -> Target:
     """Return the target for a Debian suite on this machine.
-
-    Args:
-        suite: its name; by default the suite whose Python runs this.
 
     Raises:
         PackagingError: the suite is not supported.
     """
-    running = f"{sys.version_info.major}.{sys.version_info.minor}"
     for each in DEBIAN:
-        if suite == each.suite or (not suite and running == each.python_version):
+        if suite == each.suite:
             return Target(each)
     raise PackagingError(
-        f"cannot build for {suite or f'a Debian with Python {running}'}: "
-        f"there are {' and '.join(each.suite for each in DEBIAN)}"
+        f"cannot build for {suite}: there are {' and '.join(each.suite for each in DEBIAN)}"
     )

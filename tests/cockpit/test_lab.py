@@ -11,7 +11,7 @@ from muster_lab.cloud_config import user_data
 from muster_lab.recipe import PASSWORD, USER
 from observe import ids, own_lab, said, status, wait_for
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1800)]
 
 SLOW = 300.0  # seconds; two cores may be busy
 SIZE = 3

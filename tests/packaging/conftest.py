@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+import host_debian
 from muster_packages import checkout, deb
 from muster_packages.unpacked import Unpacked, unpack
 
@@ -23,5 +24,5 @@ def unpacked(sources: checkout.Checkout, tmp_path_factory: pytest.TempPathFactor
     sources.build.mkdir(exist_ok=True)
     with (sources.build / "tests.lock").open("w", encoding="ascii") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        package = deb.build(sources)
+        package = deb.build(sources, host_debian.TARGET)
     return unpack(package, tmp_path_factory.mktemp("package"))

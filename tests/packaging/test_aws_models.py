@@ -4,7 +4,6 @@ import ast
 import gzip
 import json
 import subprocess
-import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -15,6 +14,7 @@ from botocore import xform_name
 from botocore.loaders import Loader
 from moto.server import ThreadedMotoServer
 
+import host_debian
 import source_tree
 from muster_packages import aws_models
 from muster_packages.aws_models import Service
@@ -169,7 +169,7 @@ def test_clients_work_from_the_packaged_models(unpacked: Unpacked, endpoint: str
     )
     ids = [instance["InstanceId"] for instance in run["Instances"]]
     told = subprocess.run(
-        [sys.executable, "-I", "-S", "-B", "-c", CALLS, str(unpacked.libraries), endpoint],
+        [host_debian.PYTHON, "-I", "-S", "-B", "-c", CALLS, str(unpacked.libraries), endpoint],
         capture_output=True,
         text=True,
         check=False,

@@ -17,16 +17,16 @@ from types import CodeType
 
 import pytest
 
+import host_debian
 from muster_packages import deb, libraries, pages, tree
 from muster_packages.checkout import Checkout
-from muster_packages.distribution import debian
 from muster_packages.lock import NOT_BUNDLED
 from muster_packages.unpacked import Unpacked
 from muster_pages import stubs
 
 pytestmark = pytest.mark.system
 
-UNITS = debian().distribution.units
+UNITS = host_debian.TARGET.distribution.units
 DISPATCHER = "usr/lib/NetworkManager/dispatcher.d/90-muster"
 FOR_SH = {
     DISPATCHER,
@@ -190,7 +190,7 @@ def test_the_python_that_the_extension_modules_need_is_demanded(unpacked: Unpack
     depends = re.search(r"^Depends: ((?:.|\n )*)", control, re.MULTILINE)
     assert depends is not None
     names = [entry.strip() for entry in depends[1].replace("\n", "").split(",")]
-    major, minor = sys.version_info[:2]
+    major, minor = map(int, host_debian.TARGET.distribution.python_version.split("."))
     assert names[:2] == [f"python3 (>= {major}.{minor})", f"python3 (<< {major}.{minor + 1})"]
     modules = [path.name for path in unpacked.libraries.rglob("*.so")]
     assert modules
@@ -267,7 +267,7 @@ def test_every_module_imports_with_the_bundled_libraries(unpacked: Unpacked) -> 
     """-S: without the site-packages of the Python that runs the tests."""
     told = subprocess.run(
         [
-            *(sys.executable, "-I", "-S", "-c", IMPORT_ALL),
+            *(host_debian.PYTHON, "-I", "-S", "-c", IMPORT_ALL),
             *(str(unpacked.application), str(unpacked.libraries)),
         ],
         capture_output=True,
@@ -285,7 +285,9 @@ def test_a_script_imports_the_client_with_the_systems_python(unpacked, tmp_path)
     for link in unpacked.at("/usr/lib/python3/dist-packages").glob("muster*"):
         (tmp_path / link.name).symlink_to(unpacked.at(str(link.readlink())))
     script = f"import sys; sys.path.append('{tmp_path}'); from muster.client import Client"
-    done = subprocess.run([sys.executable, "-ISB", "-c", script], capture_output=True, text=True)
+    done = subprocess.run(
+        [host_debian.PYTHON, "-ISB", "-c", script], capture_output=True, text=True
+    )
     assert (done.returncode, done.stderr) == (0, "")
 
 
@@ -295,7 +297,7 @@ def test_the_same_sources_give_the_same_package(sources: Checkout, tmp_path: Pat
     entries = (*tree.PACKAGES, "units", "packaging", "docs", pages.GENERATOR)
     for entry in entries:
         shutil.copytree(sources.root / entry, snapshot / entry, dirs_exist_ok=True)
-    cached = (libraries.build(sources, debian()), pages.install_tools(sources))
+    cached = (libraries.build(sources, host_debian.TARGET), pages.install_tools(sources))
     built = []
     for name in ("one", "another"):
         root = sources.build / f"reproduced-{name}"
@@ -306,11 +308,11 @@ def test_the_same_sources_give_the_same_package(sources: Checkout, tmp_path: Pat
         for folder in cached:
             (root / "build" / folder.name).symlink_to(folder)
         copy = replace(sources, root=root)
-        package = deb.build(copy)
+        package = deb.build(copy, host_debian.TARGET)
         built.append(package.read_bytes())
         if name == "one":  # a damaged package is not up to date
             package.write_bytes(b"damaged")
-            deb.build(copy)
+            deb.build(copy, host_debian.TARGET)
         subprocess.run(["sha256sum", "-c", f"{package}.sha256"], cwd=copy.dist, check=True)
         shutil.rmtree(root)
     assert built[0] == built[1]

@@ -22,7 +22,6 @@ from musterd.security.cluster_token import make_token
 
 pytestmark = [
     pytest.mark.long,
-    pytest.mark.soak,
     pytest.mark.timeout(1200),
 ]  # ten times slower than the machine
 

@@ -9,7 +9,7 @@ import source_tree
 from debian_packages import private_apt
 from muster_lab.recipe import SUITES
 
-pytestmark = [pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.long, pytest.mark.timeout(600)]
 
 MOST_MEGABYTES = 1000  # with recommended packages, Debian 13 needs over 3000
 

@@ -13,15 +13,8 @@ pytestmark = [pytest.mark.long, pytest.mark.timeout(1200)]  # 15 s each on a qui
 
 PACKAGING = Path(__file__).resolve().parents[2] / "packaging"
 
-
-# `make packages` lints all of them when it builds a release.
-IN_GATE = ("deb12-x86_64", "deb13-x86_64", "el8-x86_64")
 DEBS, RPMS = (
-    [
-        pytest.param(target, marks=() if target.name in IN_GATE else pytest.mark.soak)
-        for target in everything()
-        if target.distribution in family
-    ]
+    [target for target in everything() if target.distribution in family]
     for family in (DEBIAN, RED_HAT)
 )
 

@@ -10,9 +10,10 @@ from pathlib import Path
 
 import pytest
 
+import host_debian
 from muster_packages import libraries, rpm, tree
 from muster_packages.checkout import Checkout
-from muster_packages.distribution import RHEL_8, debian
+from muster_packages.distribution import RHEL_8
 
 # Two builds, of five seconds each on a quiet machine.
 pytestmark = [pytest.mark.system, pytest.mark.timeout(400)]
@@ -113,13 +114,13 @@ def test_programs_run_by_python_3_12_isolated(unpacked: Unpacked) -> None:
 
 def test_every_module_imports_with_the_bundled_libraries(unpacked, sources) -> None:
     """-S hides this Python's site-packages. The compiled libraries are those for its version."""
-    compiled = libraries.build(sources, debian())
+    compiled = libraries.build(sources, host_debian.TARGET)
     folders = [unpacked.at(tree.APPLICATION), compiled, unpacked.at(tree.LIBRARIES)]
     assert {each.name for each in compiled.glob("*.dist-info")} == {
         each.name for each in unpacked.at(tree.LIBRARIES).glob("*.dist-info")
     }
     done = subprocess.run(
-        [sys.executable, "-I", "-S", "-B", "-c", IMPORT_ALL, *map(str, folders)],
+        [host_debian.PYTHON, "-I", "-S", "-B", "-c", IMPORT_ALL, *map(str, folders)],
         capture_output=True,
         text=True,
         check=False,

@@ -13,7 +13,7 @@ from muster_packages import libraries, rpm, tree
 from muster_packages.checkout import Checkout
 from muster_packages.distribution import RED_HAT, Target, everything
 
-pytestmark = [pytest.mark.long, pytest.mark.soak, pytest.mark.timeout(1200)]
+pytestmark = [pytest.mark.long, pytest.mark.timeout(1200)]
 
 MACHINES = {62: "x86_64", 183: "aarch64"}  # e_machine of elf(5)
 OLDEST_GLIBC = (2, 28)  # RHEL 8's

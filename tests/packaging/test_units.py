@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
+import host_debian
 import source_tree
-from muster_packages.distribution import debian
 from muster_packages.unpacked import Unpacked
 from muster_supervisor import own_fence
 
@@ -61,7 +61,7 @@ def test_systemd_accepts_every_unit(unpacked: Unpacked, tmp_path: Path) -> None:
     """Verified in a root of its own, where the programs they start exist."""
     root = tmp_path / "root"
     units = root / "usr/lib/systemd/system"
-    shutil.copytree(unpacked.at(debian().distribution.units), units)
+    shutil.copytree(unpacked.at(host_debian.TARGET.distribution.units), units)
     (root / "lib").symlink_to("usr/lib")
     for unit in units.glob("*.service"):
         for program in STARTS.findall(unit.read_text(encoding="utf-8")):

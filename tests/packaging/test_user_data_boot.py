@@ -1,10 +1,10 @@
 """`muster check` against real boots of generated user data, with Debian's cloud-init and shells."""
 
-import os
 from collections import Counter
 
 import pytest
 
+import by_commit
 from generated_user_data import generated
 from muster_check import checker
 from muster_spec.spec.loader import public
@@ -14,11 +14,10 @@ pytestmark = [
     pytest.mark.lab,
     pytest.mark.no_nodes,
     pytest.mark.long,
-    pytest.mark.soak,
     pytest.mark.timeout(1800),
 ]
 
-FIRST = int(os.environ.get("MUSTER_FIRST_SEED", "0"))
+FIRST = by_commit.first_seed()
 SEEDS = range(FIRST, FIRST + 600)
 
 
