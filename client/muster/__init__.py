@@ -1,1 +1,1 @@
-"""The administrative client of musterd: standard library only, for a fast start."""
+"""The command line. For a fast start, only the commands that need a library load one."""
