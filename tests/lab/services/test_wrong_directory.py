@@ -63,10 +63,10 @@ def replace_data(line):
 
 
 def prune_directory(cluster, holder):
-    """Its service works in it, so an unmount without a stop would kill that."""
+    """Return to the first spec. The service works in the directory, so it must stop first."""
     request = f'fresh_start = {{ "{mariadb.DIRECTORY}" = "local" }}'
     dc, mark = cluster.dc(), cluster.mark()
-    cluster.run(dc, "cat > /root/new.toml", replace_data(request))
+    cluster.run(dc, "cat > /root/new.toml", replace_data(rf"\g<0>\n{request}"))
     plan = json.loads(cluster.run(dc, "muster plan --json /root/new.toml || true"))
     names = " ".join(each["id"] for each in plan["differences"] if each["id"])
     print(cluster.run(dc, f"muster apply /root/new.toml --allow-restart --prune {names}"))
