@@ -30,7 +30,7 @@ volume() { # prints a device with a new file system
 extend_timeouts() (
     cd /usr/lib/muster/app || exit
     agent=muster_agent/postgresql
-    set -- muster_common/process.py $agent/server.py $agent/trial.py \
+    set -- muster_common/process.py $agent/server.py $agent/settings/trial.py \
         $agent/restore/copies.py $agent/restore/data_steps.py
     sed -i -E 's/^( +timeout=timeout),$/\1 and timeout + 600,/; s/connect_timeout=[0-9]+/&00/
         s/^(_TIMEOUT|_PICKUP, _SWITCH) = /&15 * /; s/watch\(work, 0.1,/watch(work, 2,/' "$@"
