@@ -5,6 +5,7 @@ The real provider runs against a region without machines.
 
 import asyncio
 import json
+import re
 import subprocess
 
 import pytest
@@ -363,8 +364,8 @@ async def test_service_on_data_volume_is_warned_of(region, tmp_path):
         known, unknown = JENKINS, JENKINS | {"id": "app", "agent": "systemd:shop"}
         cluster = Cluster(region, tmp_path, data_volume={"size_gib": 1})
         warnings = cluster.plan(spec={"resource": [known, unknown]})[1]
-        assert "the files of ci stay behind" in warnings
-        assert "the files of app stay behind" in warnings
+        named = re.search("the files of (.*?) stay behind", warnings)[1]
+        assert sorted(named.split(", ")) == ["app", "ci"]
         declared = [each | {"data": False} for each in (known, unknown)]
         assert cluster.plan(spec={"resource": declared})[1] == ""
 
