@@ -10,6 +10,7 @@ import time
 
 import pytest
 
+import by_commit
 from file_cluster import MONITOR, FileCluster
 from muster_common.model.reports.retries import Outlook
 from muster_supervisor.duties.retries import Retrier, read_marks
@@ -164,11 +165,7 @@ def play(cluster, seed):
     return cleared, disturbances
 
 
-SEEDS = [
-    *range(2),
-    *(pytest.param(seed, marks=pytest.mark.long) for seed in range(2, 8)),
-    *(pytest.param(seed, marks=[pytest.mark.long, pytest.mark.soak]) for seed in range(8, 100)),
-]
+SEEDS = [*range(2), *(pytest.param(seed, marks=pytest.mark.long) for seed in by_commit.seeds(10))]
 
 
 @pytest.mark.parametrize("seed", SEEDS)
