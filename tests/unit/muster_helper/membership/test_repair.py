@@ -14,10 +14,12 @@ from muster_common.errors import HelperError
 from muster_common.host.runner import RunResult
 from muster_common.messages.cluster import repairs as messages
 from muster_common.messages.host import EC2_NOT_ANSWERING
+from muster_common.pacemaker.attributes import RETIRING
 from muster_helper.cluster import votequorum
 from muster_helper.membership.repair import repair
 from muster_helper.repair.facts import StatusCheck
 from muster_helper.repair.hung import IMPAIRED_FOR
+from muster_helper.repair.rules import RETIRED_AFTER
 from muster_helper.system.ec2_instance import Described
 from muster_spec.protocol.helper_protocol import Offer, RepairParams
 
@@ -353,3 +355,33 @@ def test_a_survivor_with_the_fallback_may_have_been_fenced_while_it_ran(survivor
     survivor.peer = TERMINATED
     assert survivor.look().waiting.code == messages.LIST_AWAITED.code
     assert survivor.changes() == []
+
+
+def marked_for_its_replacement(survivor):
+    """Return the offer of the spare, once root has marked the peer that does not start."""
+    survivor.node.has_capacity, spare = False, Offer(NEWCOMER.instance_id, OFFERED)
+    result = down_for_a_minute(survivor, "Server.InternalError")
+    for _ in range(20):
+        if result.retiring:
+            return spare
+        survivor.now += 30
+        result = survivor.look(spare)
+    raise AssertionError(result)
+
+
+def test_member_that_cannot_start_is_marked_and_then_removed_for_a_spare(survivor):
+    spare = marked_for_its_replacement(survivor)
+    assert (RETIRING in survivor.node.live, REMOVE in survivor.changes()) == (True, False)
+    assert survivor.node.started == [OTHER.instance_id]
+    survivor.look(spare)
+    survivor.now += RETIRED_AFTER
+    assert survivor.look(spare).repair.code == messages.UNSTARTABLE_REMOVED.code
+    assert survivor.changes()[-1] == REMOVE
+
+
+def test_marked_member_that_starts_after_all_loses_its_mark_and_stays(survivor):
+    spare = marked_for_its_replacement(survivor)
+    survivor.node.nodes[OTHER.name] = {"online": "true", "unclean": "false"}
+    survivor.now += RETIRED_AFTER
+    assert survivor.look(spare).retiring == ()
+    assert (RETIRING in survivor.node.live, REMOVE in survivor.changes()) == (False, False)
