@@ -140,6 +140,15 @@ def test_pending_member_is_not_fenced_after_a_requested_stop(played):
     assert FENCE not in played.recover(PENDING)
 
 
+def test_crash_is_forgotten_once_all_have_joined_so_a_requested_stop_fences_nobody(played):
+    played.begin(DATABASE)
+    played.recover(PENDING)
+    played.file.write_bytes(tostring(played.before))  # Pacemaker has deleted the placeholder
+    played.supervise()
+    played.duty = PlaceholderWatch(played.host)
+    assert FENCE not in played.recover(PENDING)
+
+
 def test_running_cluster_with_a_fenced_member_is_changed_by_no_upgrade_and_no_newcomer(played):
     played.begin()
     played.crash()

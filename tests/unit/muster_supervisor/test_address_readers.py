@@ -7,11 +7,14 @@ from xml.etree.ElementTree import fromstring
 import pytest
 
 from muster_common.host import cluster_mark
+from muster_common.host.pacemaker_environment import METADATA
 from muster_common.host.paths import Paths
 from muster_common.host.runner import RunResult
+from muster_common.model.cloud import Contact
 from muster_common.paths import CRM_MON_FILE
 from muster_supervisor.addresses import clients, cluster
 from muster_supervisor.addresses.cluster import Address
+from muster_supervisor.addresses.tools import Tools
 from muster_supervisor.duties.addresses import AddressWatch
 from supervisor_host import ScriptedHost
 
@@ -130,3 +133,23 @@ def test_a_new_connection_or_acknowledged_data_shows_a_served_client(after):
 )
 def test_one_way_local_outgoing_and_cluster_traffic_is_no_client(after):
     assert not clients.has_served(sockets(IDLE), sockets(after))
+
+
+def test_holder_asks_for_the_clients_of_the_floating_address():
+    def run(words, **_):
+        return RunResult(0, LISTENERS + IDLE if "10.0.0.100" in words else "", "")
+
+    assert Tools(ScriptedHost(run)).sockets("10.0.0.100", "a") == sockets(IDLE)
+
+
+@pytest.mark.parametrize(
+    ("dropped", "works"), [(None, True), (METADATA, False), ("10.0.0.100", False)]
+)
+def test_address_works_on_its_holder_if_it_can_send_and_receive(dropped, works):
+    def probe(targets, _seconds, source=""):
+        is_dropped = {one: source == "10.0.0.100" and one[0] == dropped for one in targets}
+        return {one: Contact.SILENT if is_dropped[one] else Contact.OPEN for one in is_dropped}
+
+    host = ScriptedHost(None)
+    host.probe = probe
+    assert Tools(host).works_here("10.0.0.100") is works

@@ -1,6 +1,8 @@
 """Duties cannot delay the loop or each other. These tests use real threads."""
 
+import importlib
 import os
+import pkgutil
 import queue
 import sys
 import threading
@@ -8,9 +10,11 @@ import threading
 import pytest
 
 from muster_common.host.runner import RunResult
+from muster_supervisor import duties
+from muster_supervisor.duties.stack import StackWatch
 from muster_supervisor.duty import Duty
 from muster_supervisor.host import Host
-from muster_supervisor.loop import Loop, Worker
+from muster_supervisor.loop import DUTIES, Loop, Worker
 from muster_supervisor.observation import Observation
 from supervisor_host import ScriptedHost
 
@@ -103,3 +107,11 @@ def test_full_journal_drops_lines(host, monkeypatch):
         for _ in range(2000):
             Host.log(host, "x" * 999)
         assert 0 < len(journal.read()) < 2000 * 1000
+
+
+def test_loop_runs_every_duty():
+    """Most duties are tested alone, so nothing else would miss one."""
+    for module in pkgutil.iter_modules(duties.__path__, f"{duties.__name__}."):
+        importlib.import_module(module.name)
+    defined = {one for one in Duty.__subclasses__() if one.__module__.startswith(duties.__name__)}
+    assert defined == {*DUTIES, StackWatch}

@@ -145,6 +145,13 @@ def test_hung_pacemaker_is_killed(node):
     assert node.done() == [signal.SIGKILL]
 
 
+def test_hung_corosync_is_killed(node, monkeypatch):
+    monkeypatch.setattr(ScriptedHost, "signal", lambda _, *given: node.actions.append(given))
+    node.silent = ("corosync",)
+    node.play(70)
+    assert node.actions == [("corosync.service", ("corosync",), signal.SIGKILL)]
+
+
 @pytest.mark.parametrize(("hold", "done"), [("no-healthy-peer", []), ("off", [signal.SIGKILL])])
 def test_hung_pacemaker_is_spared_while_all_disks_are_bad(node, hold, done):
     node.drill.host.report.update(disks=(NodeDisks("a", hold=hold),))
