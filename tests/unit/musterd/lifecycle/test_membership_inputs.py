@@ -4,7 +4,7 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from tests.unit.musterd.operations.members import REMOTE, with_remote
+from tests.unit.musterd.operations.members import REMOTE, says, with_remote
 from tests.unit.musterd.operations.members import formed as whole
 
 from muster_common.messages.cluster.membership import (
@@ -20,7 +20,8 @@ from muster_common.model.steps import NextStep, Verb
 from muster_spec.protocol.helper_protocol import WireMember
 from musterd.election.messages import Durable
 from musterd.events.work import StepDone, troubled
-from musterd.lifecycle import bootstrap, membership_inputs
+from musterd.lifecycle import bootstrap, follow_cluster, membership_inputs
+from musterd.lifecycle.membership import OUTDATED_PATIENCE
 from musterd.state import cluster_peers, fences
 from musterd.state.node_state import RECENT, FencingProof, NodeState, Topic, Trouble
 from refused import refused
@@ -124,6 +125,15 @@ def test_most_recently_heard_of_two_conductors_wins() -> None:
     assert cluster_peers.conductor_hello(state) == state.hellos[IDS[2]].hello
     state = terminated(state, IDS[2])
     assert cluster_peers.conductor_hello(state) == state.hellos[IDS[1]].hello
+
+
+def test_conductor_brings_a_member_up_to_date_that_keeps_an_older_list() -> None:
+    """As after its restore from a snapshot."""
+    state, _ = follow_cluster.follow(says(whole(), 2, **{**FORMED, "members": TOLD[:2]}))
+    assert membership_inputs.member_next(state).step is None
+    step = membership_inputs.member_next(state.at(NOW + OUTDATED_PATIENCE + 1)).step
+    assert step is not None
+    assert (step.verb, step.target) == (Verb.ADMIT, IDS[1])
 
 
 def test_a_member_that_is_off_is_not_brought_up_to_date() -> None:

@@ -41,6 +41,7 @@ from musterd.state.node_state import (
     Topic,
     Trouble,
 )
+from musterd.status import problems
 from refused import refused
 from samples import (
     ADDRESSES,
@@ -226,6 +227,13 @@ def test_proof_is_void_after_its_inputs_change() -> None:
     assert fencing_proofs.fenced(other) == {}
     # The old one does not come back with the new.
     assert fencing_proofs.fenced(with_fence(other, IDS[2], 6.0)) == {IDS[2]: 6.0}
+
+
+def test_wrong_host_map_is_a_finding() -> None:
+    """A fence would stop another instance, and its target would keep running."""
+    wrong = messages.HOST_MAP_WRONG(fault="b is the instance of c")
+    state = replace(conductor(), facts=replace(done(1), map_faults=(wrong,)))
+    assert wrong.code in {each.code for each in problems.findings(state, 0.0)}
 
 
 def test_proofs_of_the_same_fencing_are_taken_over_from_members() -> None:
