@@ -5,10 +5,12 @@ import time
 import pytest
 
 from guides import read_recipe
-from incidents import served_by
-from kinds.web import PAIR
+from incidents import disturbances_of, served_by
+from kinds.web import PAIR, spec
 from muster_common.messages.cluster import repairs as messages
-from repairs import keeps_waiting, looks, repaired
+from muster_common.messages.cluster.spreading import SPEC_INHERITED
+from repairs import is_quorate, keeps_waiting, looks, repaired, repairs, reported
+from spec_changes import FILE
 from typed import type_on
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(PAIR)]
@@ -51,3 +53,31 @@ def test_only_the_node_that_ran_last_continues_alone_unless_quorum_is_forced(clu
     lab.clear_faults()
     lab.aws("ec2", "start-instances", "--instance-ids", last.instance_id)
     cluster.healthy(180)
+
+
+@pytest.mark.destructive
+@pytest.mark.timeout(900)
+def test_spare_replaces_a_member_that_cannot_start_and_the_old_one_gets_no_quorum(cluster):
+    lab, text = cluster.lab, spec(size=2, more="[replace]\nstart_timeout_s = 120")
+    cluster.configure(text)
+    [lost] = cluster.others(keeper := cluster.holder())
+    mark = cluster.mark()
+    lab.fault("StartInstances", code="InsufficientInstanceCapacity", status=500)
+    lab.kill(lost.instance_id)
+    cluster.nodes = [keeper]
+    [spare] = cluster.launch()
+    reported(cluster, messages.RETIRING.code, [keeper], 180)
+    cluster.healthy(360)
+    assert messages.UNSTARTABLE_REMOVED.code in repairs(lab, keeper, mark.at)
+    assert lab.node(lost.instance_id).state == "stopped"
+    # The spare was launched with the first spec.
+    assert cluster.run(spare, f"cat {FILE}") == text.strip()
+    assert SPEC_INHERITED.code in repairs(lab, spare)
+
+    lab.clear_faults()
+    lab.partition(lost.instance_id)  # so that no hello tells it of its removal
+    lab.start_node(lost.instance_id)
+    lab.wait_boot(lost.instance_id)
+    keeps_waiting(cluster.until, lab, lost, messages.PEER_NOT_STOPPED)
+    assert is_quorate(lab, keeper)
+    assert disturbances_of(cluster, keeper, mark) == []
