@@ -1,11 +1,8 @@
-"""The catalogue of guards fits the source, and its runner tells the outcomes apart."""
+"""The runner of guards tells the outcomes apart."""
 
-import shlex
 import subprocess
 import sys
 from pathlib import Path
-
-from muster_guards import entries
 
 ROOT = Path(__file__).parents[1]
 SOURCE = "LIMIT = 1\nUNUSED = 1\n"
@@ -19,7 +16,7 @@ def test_child():
 def test_broken():
     assert LIMIT == 3
 """
-CATALOGUE = """
+GUARDS = """
 [[source]]
 file = "common/product.py"
 tests = "-k child"
@@ -33,27 +30,11 @@ guard = [
 """
 
 
-def test_every_entry_matches_its_source_exactly_once():
-    stale = [
-        one.name for one in entries.load() if (ROOT / one.file).read_text().count(one.text) != 1
-    ]
-    assert not stale
-
-
-def test_every_entry_names_tests_that_exist():
-    for guard in entries.load():
-        selected = [word for word in shlex.split(guard.tests) if word.startswith("tests/")]
-        assert selected, guard.name
-        for path, *names in (word.partition("[")[0].split("::") for word in selected):
-            assert (ROOT / path).exists(), guard.name
-            assert all(name in (ROOT / path).read_text() for name in names), guard.name
-
-
 def test_only_a_failure_that_the_removal_causes_counts_as_noticed(tmp_path):
     (tmp_path / "common").mkdir()
     (tmp_path / "common/product.py").write_text(SOURCE)
     (tmp_path / "test_product.py").write_text(TESTS)
-    (tmp_path / "own.toml").write_text(CATALOGUE)
+    (tmp_path / "own.toml").write_text(GUARDS)
     (tmp_path / ".gitignore").write_text("build\n")
     environment = {"PYTHONPATH": str(ROOT / "tools")}
     subprocess.run(["git", "init", "--quiet", tmp_path], env=environment, check=True)

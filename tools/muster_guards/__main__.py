@@ -12,14 +12,13 @@ from muster_guards.runner import Runner, Verdict
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="tools/muster_guards/run", description=__doc__)
-    parser.add_argument("which", nargs="*", help="a catalogue file, or part of a guard's name")
+    parser.add_argument("files", nargs="+", type=Path, help="lists of guards, in TOML")
+    parser.add_argument("--only", default="", metavar="TEXT", help="a part of their names")
     parser.add_argument("--draw", type=int, metavar="N", help="take N of them at random")
     parser.add_argument("--seed", type=int, default=0, help="of the draw (default: 0)")
     parser.add_argument("--list", action="store_true", help="only print their names")
     options = parser.parse_args()
-    guards = entries.load(*(Path(one) for one in options.which if one.endswith(".toml")))
-    if names := [one for one in options.which if not one.endswith(".toml")]:
-        guards = [guard for guard in guards if any(name in guard.name for name in names)]
+    guards = [guard for guard in entries.load(*options.files) if options.only in guard.name]
     if options.draw is not None:
         guards = random.Random(options.seed).sample(guards, min(options.draw, len(guards)))
     if not guards:

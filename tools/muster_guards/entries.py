@@ -1,10 +1,8 @@
-"""Reads the catalogue of guards."""
+"""Reads lists of guards."""
 
 import tomllib
 from dataclasses import dataclass
 from pathlib import Path
-
-CATALOGUE = Path(__file__).parent / "catalogue"
 
 
 class StaleEntryError(Exception):
@@ -34,10 +32,10 @@ class Guard:
 
 
 def load(*paths: Path) -> list[Guard]:
-    """Return the guards in these files, or else those of the whole catalogue."""
+    """Return the guards in these files."""
     return [
         Guard(path.stem, source["file"], **{"tests": source.get("tests", ""), **entry})
-        for path in paths or sorted(CATALOGUE.glob("*.toml"))
+        for path in paths
         for source in tomllib.loads(path.read_text())["source"]
         for entry in source["guard"]
     ]
