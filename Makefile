@@ -22,7 +22,7 @@ ON_LAB := PYTHONPATH=tests/bench:tests/lab/support:tools $(BIN)/python
 # The commit of the last release, and its package for Debian 12: upgrades and benchmarks start from it.
 LAST_RELEASE := 72565398
 RELEASED := build/released/$(LAST_RELEASE).deb
-export PATH := $(PATH):$(CURDIR)/build/tofu/bin:$(CURDIR)/build/gitea/bin:$(CURDIR)/build/node/bin:$(CURDIR)/build/python/bin
+export PATH := $(PATH):$(CURDIR)/build/tofu/bin:$(CURDIR)/build/node/bin:$(CURDIR)/build/python/bin
 
 # Packages for this machine; the lab's nodes have their own. For the demo, and for all lab work:
 LAB_PACKAGES := binutils dpkg iproute2 mmdebstrap nftables openssl python3-venv systemd util-linux \
@@ -159,18 +159,16 @@ stage-long-labs:
 	$(PYTEST) --dist loadgroup --no-loadscope-reorder --numprocesses 2 $(LONG) -m 'long and lab and not no_nodes'
 
 # Programs that Debian lacks come from conda-forge, unless they are in PATH.
-.PHONY: tofu gitea node python rhel-python
+.PHONY: tofu node python rhel-python
 tofu: PROGRAMS := tofu packer actionlint jq
 tofu: FROM_CONDA := opentofu terraform-provider-aws terraform-provider-external packer actionlint jq
-gitea: PROGRAMS := gitea
-gitea: FROM_CONDA := --no-deps gitea
 node: PROGRAMS := npm
 node: FROM_CONDA := nodejs=26
 python: PROGRAMS := python$(LATEST_PYTHON)
 python: FROM_CONDA := python=$(LATEST_PYTHON)
 rhel-python: PROGRAMS := build/rhel-python/bin/python3.12
 rhel-python: FROM_CONDA := python=3.12
-tofu gitea node python rhel-python:
+tofu node python rhel-python:
 	@which $(PROGRAMS) >/dev/null && exit 0; \
 	command -v micromamba >/dev/null || { \
 	    echo 'this needs $(PROGRAMS) in PATH. Or install micromamba, and run: make $@' >&2; exit 1; }; \
@@ -191,7 +189,7 @@ release-check:
 
 # Installs and builds what the long tests need, so that pytest can run any of them.
 .PHONY: long-deps
-long-deps: tofu gitea python test-deps postgresql-deps packaging-deps cockpit-deps softdog-deps cockpit \
+long-deps: tofu python test-deps postgresql-deps packaging-deps cockpit-deps softdog-deps cockpit \
     build/aws/command/aws $(RELEASED)
 	@for suite in bookworm trixie; do \
 	    $(PACKAGES) deb $$suite && MUSTER_SUITE=$$suite tests/lab/lab image > /dev/null || exit; \

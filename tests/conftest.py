@@ -23,7 +23,7 @@ settings.load_profile("repeatable")
 os.environ.pop("AWS_REGION", None)
 
 # Where `make long-deps` puts the programs that Debian lacks.
-FROM_CONDA = ("tofu", "gitea", "node", "python")
+FROM_CONDA = ("tofu", "node", "python")
 os.environ["PATH"] += "".join(f":{ROOT}/build/{name}/bin" for name in FROM_CONDA)
 
 # With thousands of tests loaded, the default collections take a quarter of the run.
