@@ -79,6 +79,13 @@ def test_a_node_can_begin_on_standby(running: FakeNode) -> None:
     assert first[3:] == (seen, "standby=on", "zone=eu-west-1a")
 
 
+def test_a_cluster_can_begin_in_maintenance_mode(running: FakeNode) -> None:
+    with (running.root / "etc/muster/muster.toml").open("a") as file:
+        file.write("[founding]\nmaintenance = true\n")
+    build(running.host(), running.configure_params())
+    assert any("maintenance-mode=true" in call for call in running.ran("pcs", "-f"))
+
+
 def test_a_changed_spec_is_built_again_and_the_old_one_dropped(running: FakeNode) -> None:
     build(running.host(), running.configure_params())
     (running.root / "etc/muster/muster.toml").write_text(SPEC.replace(".68", ".69"))
