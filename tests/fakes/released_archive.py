@@ -29,16 +29,17 @@ def write(commit, target, scratch):
     import releases  # the release's own fakes lack it
 
     source = releases.source_of(commit)
-    fakes = subprocess.check_output(("git", "-C", releases.ROOT, "archive", commit, "tests/fakes"))
+    folders = ("tests/fakes", "tools")
+    fakes = subprocess.check_output(("git", "-C", releases.ROOT, "archive", commit, *folders))
     subprocess.run(("tar", "-x", "-C", scratch), input=fakes, check=True)
     shutil.copy(postgresql_memory.__file__, scratch / "tests/fakes")
     environment = releases.environment(source)
-    environment["PYTHONPATH"] += f"{os.pathsep}{scratch}/tests/fakes"
+    environment["PYTHONPATH"] += "".join(f"{os.pathsep}{scratch / each}" for each in folders)
     result = scratch / "result.json"
     subprocess.run((sys.executable, "-P", __file__, target, result), env=environment, check=True)
     moment, modules = json.loads(result.read_text())
     # The virtualenv would supply any module that the source lacks.
-    assert [each for each in modules if not Path(each).is_relative_to(source)] == []
+    assert [each for each in modules if {source, scratch}.isdisjoint(Path(each).parents)] == []
     return moment
 
 

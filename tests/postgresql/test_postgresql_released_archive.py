@@ -16,7 +16,13 @@ def major():
     """The release's fakes run only the host's PostgreSQL."""
 
 
-@pytest.mark.parametrize("release", [pytest.param("2caf553e", id="0.5.0")])
+@pytest.mark.parametrize(
+    "release",
+    [
+        pytest.param("2caf553e", id="0.5.0"),
+        pytest.param("72565398", id="0.6.0", marks=pytest.mark.long),
+    ],
+)
 def test_new_nodes_restore_its_end_its_undo_a_time_and_a_label(
     release, agents, repository, monkeypatch, tmp_path, request
 ):
