@@ -246,7 +246,9 @@ def observed_node(folder):
 
 def _serve(folder):
     subprocess.run(["sh", "-c", _ROOT.format(store=STORE, account=ACCOUNT), folder], check=True)
-    "".encode("ascii")  # the codec's module is out of reach afterwards
+    # The modules that these load late are out of reach afterwards.
+    "".encode("ascii")
+    list(Path(folder).glob("*"))
     os.chdir(Path(folder, "memory/root"))
     subprocess.run(["mount", "-n", "-c", "--move", ".", "/"], check=True)
     os.chroot(".")

@@ -19,7 +19,7 @@ print(*set(sys.modules) - before)
 def test_a_command_imports_no_library_and_no_region():
     environment = {**os.environ, "PYTHONPATH": str(CHECKOUT / "tools")}
     imported = subprocess.check_output([sys.executable, "-c", RUN], env=environment, text=True)
-    ours = {"muster_lab", *sys.stdlib_module_names}
+    ours = {"muster_lab", "_missing_stdlib_info", *sys.stdlib_module_names}
     others = {name for name in imported.split() if name.partition(".")[0] not in ours}
     assert others == {"fake_ec2", "fake_ec2.outage", "fake_ec2.ports"}
 
