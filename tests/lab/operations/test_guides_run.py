@@ -44,9 +44,9 @@ ELSEWHERE = {
     "make demo": "tooling/test_demo.py",
     "make deb": "packaging/test_reproducible.py",
     **dict.fromkeys(
-        ("pipx install .", "muster init", "tofu -chdir=db", "muster drill --cluster db"),
-        "terraform/test_first_cluster.py",
+        ("pipx install .", "muster drill --cluster db"), "terraform/test_first_cluster.py"
     ),
+    **dict.fromkeys(("muster init", "tofu -chdir=db"), "terraform/test_first_database.py"),
     **dict.fromkeys(
         (
             *("sudo muster backup --list", "sudo muster backup --s3", "sudo muster backup s3://"),
@@ -55,7 +55,7 @@ ELSEWHERE = {
         "operations/test_backup_to_s3.py",
     ),
     **dict.fromkeys(OF_POSTGRESQL, "postgresql/test_break_in.py"),
-    **dict.fromkeys(("muster data ", "muster logs --cluster"), "terraform/test_tutorial.py"),
+    **dict.fromkeys(("muster data ", "muster logs --cluster"), "terraform/test_first_database.py"),
     **dict.fromkeys(OF_EFS, "terraform/test_kept_data.py"),
     **dict.fromkeys((*OF_UPGRADE, "curl --fail --output ~/"), "terraform/test_upgrade_guide.py"),
     "sudo muster token rotate": "operations/test_token_rotation.py",
