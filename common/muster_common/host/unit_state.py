@@ -77,6 +77,11 @@ class State:
         cleaning = self["ActiveState"] == "deactivating" and self["Result"] != "success"
         return (cleaning and not self["Job"]) or self["SubState"].startswith("auto-restart")
 
+    @property
+    def has_died_of_signal(self) -> bool:
+        """Whether a signal has ended the main process."""
+        return self["ExecMainCode"] in {"2", "3"}  # CLD_KILLED, CLD_DUMPED
+
     def __str__(self) -> str:
         return f"{self['ActiveState']} ({self['SubState']}, result {self['Result']})"
 

@@ -13,7 +13,7 @@ from muster_agent.service.systemd import Unit
 from muster_common import polling
 from muster_common.errors import AgentError
 from muster_common.health import checks as health_checks
-from muster_common.host import launchers, processes
+from muster_common.host import launchers, processes, unit_state
 from muster_common.host.processes import Process
 from muster_common.host.unit_state import State
 from muster_common.host.unit_work import Work
@@ -25,8 +25,7 @@ _QUEUED = 1.0  # seconds after which a stop checks whether its job has begun
 _KILL_TIME = 5.0  # seconds before the deadline at which a stop turns to SIGKILL
 _SURVIVAL = 90.0  # seconds for processes to end after SIGKILL, and for suspects to end
 _FLUSH = 1 << 18  # bytes written within `kill_after`; a log grows more slowly
-_BY_SIGNAL = {"2", "3"}  # ExecMainCode: CLD_KILLED, CLD_DUMPED
-_SIGKILLED = {("2", "9"), ("1", "137")}  # with ExecMainStatus; the second is a container's
+_SIGKILLED = {("2", "9"), ("1", "137")}  # ExecMainCode and -Status; the second is a container's
 
 
 def stop(unit: Unit, check: Check | None) -> None:
@@ -72,6 +71,8 @@ class _Stop:
         self._early_kill_at, self._written = math.inf, 0
         self._killed: set[str] = set()
         self._gone_by, self._has_reported = math.inf, False
+        # On a standby, an old crash must not run an ExecStop that may reach the service elsewhere.
+        self._was_started_here = unit_state.is_cluster_controlled(unit.name)
         own = work.survey(state)
         self._launchers = launchers.used_by(state)
         if work.servers:
@@ -96,7 +97,7 @@ class _Stop:
         self._report_other_kills(state, has_started=has_started)
         # A client that exits by itself has seen its container end. One that was killed has not.
         is_detached = before.is_running and before["MainPID"] == "0"
-        is_orphaned = has_failed and (state["ExecMainCode"] in _BY_SIGNAL or is_detached)
+        is_orphaned = has_failed and (state.has_died_of_signal or is_detached)
         is_aborted = not has_started and not before.is_stopped
         is_in_doubt = was_interrupted or is_orphaned or is_aborted
         needs_proof = is_cut_short or (is_in_doubt and bool(self._launchers))
@@ -206,7 +207,8 @@ class _Stop:
         if self._launchers:
             may_remain = self._work.own() or self._suspects(is_cut_short=is_cut_short)
         else:  # it listened on nothing, so it may be the client of a daemon that muster cannot see
-            may_remain = self._before.is_stopped and state["ExecMainCode"] in _BY_SIGNAL
+            had_ended = self._before.is_stopped or self._before.has_crashed
+            may_remain = self._was_started_here and had_ended and state.has_died_of_signal
         if not is_required and not may_remain:
             return False
         has_finished = has_succeeded = False

@@ -7,7 +7,7 @@ from subprocess import CompletedProcess
 import pytest
 from tests.unit.muster_agent.test_service_stop import TIMED_OUT, start_client
 
-from muster_agent.ocf import ERR_GENERIC, SUCCESS
+from muster_agent.ocf import ERR_GENERIC, NOT_RUNNING, SUCCESS
 from muster_agent.service import systemd
 from muster_common.health import probes as health_probes
 from muster_common.host import launchers, unit_state
@@ -182,6 +182,55 @@ def test_skipped_stop_command_of_an_unknown_client_runs_without_a_check(node, re
     repeated = []
     node.repeated_stop = lambda: repeated.append(result) or result
     assert (node.run("stop"), len(repeated)) == (SUCCESS, 1)
+
+
+def count_repeated_stops(node):
+    repeated = []
+    node.repeated_stop = lambda: repeated.append(1) or "success"
+    assert node.run("stop") == SUCCESS
+    return len(repeated)
+
+
+def test_skipped_stop_command_runs_if_systemd_is_still_cleaning_up(node):
+    node.set(health="")
+    start_client(node, "vendorctl up", "vendorctl down")
+    node.crash()
+    node.state, node.ends_as = "deactivating", {"Result": "signal"}
+    assert count_repeated_stops(node) == 1
+
+
+@pytest.mark.parametrize(
+    ("listens", "stop", "status"),
+    [(False, "halt", ERR_GENERIC), (False, "", NOT_RUNNING), (True, "halt", NOT_RUNNING)],
+)
+def test_probe_asks_for_the_skipped_stop_command_of_an_unknown_client(node, listens, stop, status):
+    node.set(health="")
+    node.listens, node.shown["ExecStop"] = listens, stop and command(stop)
+    node.run("start")
+    node.crash()
+    assert [node.run(x) for x in ("probe", "stop", "probe")] == [status, SUCCESS, NOT_RUNNING]
+
+
+@pytest.mark.parametrize("starter", ["nobody", "administrator", "pacemaker"])
+def test_stop_command_does_not_run_on_a_standby(node, starter):
+    """It may reach the service on another node, or remove the files of that."""
+    node.shown["ExecStop"] = command("dbctl --host db.example shutdown")
+    if starter == "administrator":
+        node.activate()
+        node.crash()
+    elif starter == "pacemaker":
+        node.run("start")
+        node.crash()
+        assert count_repeated_stops(node) == 0
+    assert (node.run("probe"), count_repeated_stops(node)) == (NOT_RUNNING, 0)
+
+
+def test_skipped_stop_command_that_hangs_gets_no_node_fenced(node):
+    node.set(health="")
+    start_client(node, "worker", "tail --pid=$MAINPID -f /dev/null")
+    node.crash()
+    node.repeated_stop = lambda: node.sleep(90) or "timeout"
+    assert node.run("stop") == SUCCESS
 
 
 def test_container_is_suspected_although_its_engine_is_another_resource(node):
