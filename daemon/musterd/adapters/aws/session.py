@@ -113,9 +113,10 @@ class Aws:
             NoCredentialsError: there are none yet. A client created now would never have any.
         """
         # Two threads may both create one; the second wins, which is harmless.
-        made = self._ec2.get(role)
+        kept = self._ec2  # a renewal meanwhile must discard the new client too
+        made = kept.get(role)
         if made is None or (role and monotonic() - made[1] > ROLE_SECONDS / 2):
-            made = self._ec2[role] = self._new_ec2(role), monotonic()
+            made = kept[role] = self._new_ec2(role), monotonic()
         return made[0]
 
     def _new_ec2(self, role: str) -> "EC2Client":
@@ -164,11 +165,12 @@ class Aws:
 
     def _client(self, service: str) -> "BaseClient":
         with self._making:
-            if service not in self._kept:
+            kept = self._kept  # as in `ec2`
+            if service not in kept:
                 if self._session.get_credentials() is None:
                     raise NoCredentialsError
-                self._kept[service] = self._create_client(service)
-            return self._kept[service]
+                kept[service] = self._create_client(service)
+            return kept[service]
 
     def secrets_manager(self) -> "SecretsManagerClient":
         """Create a Secrets Manager client."""

@@ -126,3 +126,18 @@ async def test_lasting_denial_does_not_create_a_session_for_each_call(region, aw
             await describe(aws)
         clients.append(aws.ec2())
     assert [client is clients[0] for client in clients] == [True, True, False]
+
+
+@pytest.mark.parametrize("service", ["ec2", "route53"])
+async def test_client_that_is_created_during_a_renewal_is_not_kept(aws, monkeypatch, service):
+    create = aws._create_client
+
+    def create_and_renew(*arguments, **keys):
+        client = create(*arguments, **keys)
+        aws.renew_credentials()
+        return client
+
+    with monkeypatch.context() as patch:
+        patch.setattr(aws, "_create_client", create_and_renew)
+        former = getattr(aws, service)()
+    assert getattr(aws, service)() is not former
