@@ -124,3 +124,11 @@ def test_plan_does_not_need_the_helper_to_have_run(member, tmp_path, monkeypatch
     monkeypatch.setattr(proposal, "LOCK", str(tmp_path / "state/lock"))
     assert len(member.plan()["commands"]) == 1
     assert (tmp_path / "state").stat().st_mode & 0o777 == 0o700
+
+
+@pytest.mark.parametrize("words", [["plan"], ["plan", "--json"]])
+def test_plan_of_a_file_shows_no_secret(member, words):
+    """A pipeline keeps that output in its log."""
+    member.file.write_text(f'{member.original}[resource-defaults]\nnote = "password=CANARY"\n')
+    code, shown = member.muster(*words)
+    assert (code, "note" in shown, "CANARY" in shown) == (2, True, False)

@@ -5,6 +5,7 @@ import json
 from datetime import timedelta
 from itertools import count
 from types import SimpleNamespace
+from xml.etree.ElementTree import SubElement
 
 import pytest
 from tests.unit.muster.data.test_disk_restore import STORE, in_thread, refusal, world
@@ -193,3 +194,15 @@ def test_drill_fails_without_a_snapshot_or_if_its_copy_stays(world):
     assert (ended.code, f"--only {copy}" in ended.out) == (4, True)
     world.estate.snapshots.clear()
     assert muster(DRILL).code == 4
+
+
+@in_thread
+def test_service_stays_disabled_after_a_restore_without_a_start_until_it_is_started(world):
+    def read_roles():
+        return [x.get("value") for x in world.live.iterfind(".//nvpair[@name='target-role']")]
+
+    SubElement(world.live.find(".//resources"), "primitive", id="db")
+    restored = muster("data restore --no-start --yes")
+    assert (restored.code, read_roles()) == (0, ["Stopped"])
+    assert ("start it:" in restored.out, world.volume != world.first) == (True, True)
+    assert (muster("data start").code, read_roles()) == (0, [])
