@@ -205,7 +205,7 @@ class _Stop:
             return False
         is_required = is_cut_short and not _has_finished(state) and not self._work.listens
         if self._launchers:
-            may_remain = self._work.own() or self._suspects(is_cut_short=is_cut_short)
+            may_remain = bool(self._work.own() or self._suspects(is_cut_short=is_cut_short))
         else:  # it listened on nothing, so it may be the client of a daemon that muster cannot see
             had_ended = self._before.is_stopped or self._before.has_crashed
             may_remain = self._was_started_here and had_ended and state.has_died_of_signal
