@@ -31,6 +31,13 @@ def _aws_down(t: Target) -> None:
         t.lab.fault("*", service="imds", caller=caller, **how)
 
 
+def _silence_aws(t: Target) -> None:
+    """Drop the packets to the same services."""
+    nodes = [node.instance_id for node in existing(t.lab)]
+    t.lab.partition(*nodes, cut="api")
+    t.lab.partition(*t.witnesses.initialized.intersection(nodes), cut="imds")
+
+
 def _unstoppable(case: str, ec2: str, t: Target) -> None:
     nodes, holder = existing(t.lab), t.now
     try:
@@ -56,6 +63,10 @@ def _feed_and_cut(t: Target) -> None:
 
 ACTIONS = {
     "aws-down": replace(_aws("*"), begin=_aws_down),
+    "aws-silent": Action(
+        "aws", _silence_aws, lambda t: t.lab.heal(), lasts=(60, 120), claims="aws network"
+    ),
+    "s3-silent": replace(_aws("*", service="s3", hang=True), needs="archive"),
     "aws-throttled": _aws("*", status=503, code="RequestLimitExceeded", probability=0.5),
     "aws-silent-stop": _aws("StopInstances", hang=True),
     "aws-stale": _aws("Describe*", lag=10.0),

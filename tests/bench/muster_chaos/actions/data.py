@@ -1,9 +1,10 @@
-"""Work on the service's data: growth, restores, drills and bulk loads."""
+"""Work on the service's data: growth, restores, drills and bulk loads; the loss of a copy."""
 
 import json
 import time
 from functools import partial
 
+import postgresql
 from muster_api.constants import Exit
 from muster_chaos.actions.action import HOLDER, INSTANT, OTHER, Action, work
 from muster_chaos.actions.machines import cut_power, power_on
@@ -62,6 +63,12 @@ def _restore_database(t: Target, *, undo: bool = False) -> None:
         t.run("muster data undo --yes")
 
 
+def _lose_wal(t: Target) -> None:
+    if postgresql.psql(t.lab, t.id, "select pg_is_in_recovery()", check=False) != "t":
+        raise RefusedError("it has no running standby")
+    t.run(f"pkill -KILL -x postgres; rm -r {postgresql.DIRECTORY}/data/pg_wal")
+
+
 def _drill(t: Target, steps: str = "") -> None:
     """Run a drill, and hold its report against what is known of the workload."""
     output = t.run(f"{_DRILL} --json {steps} || [ $? = {Exit.FAILED:d} ]")
@@ -88,7 +95,9 @@ ACTIONS = {
     "drill": Action("drill", _drill, roles=OTHER, lasts=INSTANT),
     "drill-move": work(partial(_drill, steps="--steps move"), roles=OTHER),
     "power-cut-drill": Action("drill", _cut_drill, power_on, OTHER, claims="all", needs="mariadb"),
-    "grow": work(_grow, _require_growth, roles=("dc",), needs="growth", insists=True),
+    "grow": work(
+        _grow, _require_growth, roles=("dc",), claims="apply", needs="growth", insists=True
+    ),
     "restore-database": work(_restore_database, **_RESTORES),
     "restore-and-undo": work(partial(_restore_database, undo=True), **_RESTORES),
     "restore-disk": work(
@@ -98,6 +107,9 @@ ACTIONS = {
         lasts=INSTANT,
         claims="restore",
         needs="mariadb",
+    ),
+    "lose-wal": Action(
+        "disk", _lose_wal, roles=OTHER, lasts=INSTANT, claims="member", needs="postgresql"
     ),
     "bulk-load": work(
         f"cd /; runuser -u postgres -- psql -h /run/postgresql -p 5432 -c '{_BULK}'",

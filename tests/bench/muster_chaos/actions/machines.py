@@ -4,7 +4,16 @@ from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
 
-from muster_chaos.actions.action import HOLDER, INSTANT, LONG, REPLACES, Action, Effect, if_up
+from muster_chaos.actions.action import (
+    HOLDER,
+    INSTANT,
+    LONG,
+    OTHER,
+    REPLACES,
+    Action,
+    Effect,
+    if_up,
+)
 from muster_chaos.target import RefusedError, Target
 from muster_chaos.witnesses import existing
 from muster_lab.client import Lab
@@ -65,6 +74,25 @@ def _cut_newcomer(t: Target) -> None:
     cut_power(t)
 
 
+def _replace_root(t: Target) -> None:
+    t.run("muster leave --check $NODE; pcs cluster stop")
+    t.lab.stop(t.id)
+    t.lab.replace_root(t.id)
+
+
+def _start(t: Target) -> None:
+    if t.now.state == "stopped":
+        t.lab.start_node(t.id)
+
+
+def _drop(table: str, hook: str, packets: str, **more: object) -> Action:
+    chain = f"chain drops {{ type filter hook {hook} priority 0; {packets} drop; }}"
+    undo = if_up(f"nft 'add table inet {table}; delete table inet {table}'")
+    return Action(
+        "network", f"nft 'table inet {table} {{ {chain}; }}'", undo, lasts=(20, 75), **more
+    )
+
+
 def _partition(*, survivable: bool = False, **how: str) -> Action:
     begin, end = (lambda t: t.lab.partition(t.id, **how)), (lambda t: t.lab.heal())
     return Action("network", begin, end, claims="network", survivable=survivable)
@@ -107,10 +135,25 @@ ACTIONS = {
         "power", lambda t: t.lab.freeze(t.id), _thaw, needs="no-fallback", survivable=True
     ),
     "terminate": Action("termination", _terminate, lasts=INSTANT, **REPLACES),
+    # Alone, because the faults of an instance would outlast its first boot on the new volume.
+    "replace-root": Action(
+        "termination", _replace_root, _start, OTHER, claims="all", needs="spare-copy"
+    ),
     "isolate": _after_cloud_init(_partition(cut="all", survivable=True)),
     "partition": _partition(survivable=True),
     "partition-in": _partition(direction="in"),
     "partition-out": _partition(direction="out"),
+    "cut-api": _partition(cut="api"),
+    "no-dns": _drop("nodns", "output", "meta l4proto { tcp, udp } th dport 53"),
+    # Corosync is untouched, so the standby lags without being fenced.
+    "block-replication": _drop(
+        "nostream",
+        "input",
+        "iif != lo tcp sport 5432",
+        roles=OTHER,
+        claims="member network",
+        needs="postgresql",
+    ),
     "stall-root": _disk(Lab.stall_disk, data=False, survivable=True),
     "stall-data": _disk(Lab.stall_disk, data=True, roles=HOLDER, survivable=True),
     "fail-data": replace(

@@ -4,6 +4,17 @@ from muster_chaos.actions.action import HOLDER, INSTANT, LONG, MOVE, Action, if_
 
 _SERVICE, _CONTROLLER = "pgrep -x $PROCESS", "pidof pacemaker-controld"
 _COROSYNC, _MUSTERD = "pidof corosync", "pgrep -u musterd"
+# A hang that SIGCONT does not end: a debugger holds the daemons, but not their children.
+_HANG = """parent=$(pgrep --oldest pacemakerd); daemons=$(pgrep --parent 1,$parent ^pacemaker)
+systemd-run --collect --unit=debugger python3 -c '
+import contextlib, ctypes, os, sys
+for pid in map(int, sys.argv[1:]):
+    ctypes.CDLL(None).ptrace(16, pid, 0, 0)  # PTRACE_ATTACH
+with contextlib.suppress(ChildProcessError):
+    while True:
+        os.wait()
+' $daemons
+timeout 30 sh -c "until grep -q '^State:.t' /proc/$parent/status; do sleep 0.1; done\""""
 
 
 def _kill(pids: str, **more: object) -> Action:
@@ -30,6 +41,9 @@ ACTIONS = {
     "freeze-corosync": _freeze(_COROSYNC, survivable=True),
     "freeze-pacemaker": _freeze(_CONTROLLER),
     "freeze-musterd": _freeze(_MUSTERD, survivable=True),
+    "hang-pacemaker": Action(
+        "process", _HANG, if_up("systemctl stop debugger || true"), lasts=(70, 120)
+    ),
     "crash-loop": _habit("process", "echo 45 > doom; systemctl kill -s KILL ledger", lasts=LONG),
     "busy-service": _habit("work", "echo 3 > delay; echo 8 > flush", lasts=LONG),
     "slow-stop": _habit("work", f"echo 110 > flush; {MOVE}", lasts=INSTANT),

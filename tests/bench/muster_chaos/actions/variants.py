@@ -74,4 +74,5 @@ ACTIONS |= {
     f"{name}-held": _with_held_stop(_SINGLE[name])
     for name in ("power-cut", "hang", "partition", "freeze-corosync")
 }
+ACTIONS["no-dns-all"] = _together(_SINGLE["no-dns"], with_holder=True, claims="")
 ACTIONS["fill-root-standbys"] = _together(_SINGLE["fill-root"], with_holder=False, claims="")
