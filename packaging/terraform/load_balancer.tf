@@ -16,7 +16,7 @@ locals {
   listener_ports = setunion(local.balanced_ports, keys(local.holder_ports))
   balanced_ip = one([
     for each in local.floating_ips : each
-    if local.targets_ip ? each.private_ip == coalesce(local.balancer.address, local.floating_ips[0].private_ip) : false
+    if local.targets_ip ? each.private_ip == try(coalesce(local.balancer.address, local.floating_ips[0].private_ip), null) : false
   ])
 
   balancer_subnet_ids = local.balanced ? coalesce(local.balancer.subnet_ids, var.subnet_ids) : []

@@ -177,6 +177,18 @@ run "balancer_address_gets_a_load_balancer" {
   }
 }
 
+run "load_balancer_without_an_address" {
+  command = plan
+
+  variables {
+    service_ports = [443]
+    client_cidrs  = ["10.0.0.0/8"]
+    load_balancer = {}
+  }
+
+  expect_failures = [aws_security_group.load_balancer]
+}
+
 run "load_balancer_in_front_of_an_overlay_address" {
   command = plan
 
