@@ -114,8 +114,8 @@ class Baseline:
         self._restore_files()
         if cluster.kind.restore:
             cluster.kind.restore(cluster)
-        self._forget_failures()
-        cluster.settle()
+        if self._forget_failures() or not self._is_idle():
+            cluster.settle()  # it always takes two seconds
         cluster.ready()
         if cluster.visits:
             cluster.holder()
@@ -157,13 +157,19 @@ class Baseline:
             self.cluster.settle()
         return True
 
-    def _forget_failures(self) -> None:
+    def _is_idle(self) -> bool:
+        dc = self.cluster.dc()
+        return "S_IDLE" in self.cluster.run(dc, f"crmadmin --status {dc.hostname}")
+
+    def _forget_failures(self) -> bool:
+        """Return True if a resource had failed."""
         state = self.cluster.state()
         dc = state.find("summary/current_dc").get("name")
-        if state.findall("failures/failure") or state.findall(".//*[@fail-count]"):
+        if failures := state.findall("failures/failure") + state.findall(".//*[@fail-count]"):
             self.cluster.run(dc, "crm_resource --cleanup")
         if state.findall("fence_history/fence_event"):
             self.cluster.run(dc, "stonith_admin --cleanup --history '*'")
+        return bool(failures)
 
 
 def restored(found: Element, baseline: Element, *, settings_only: bool = False) -> Element:
