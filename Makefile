@@ -151,7 +151,7 @@ build/venv-%/.ready: pyproject.toml
 
 # The further stages of `make release-check`. The nodes run by themselves, in two labs.
 .PHONY: stage-long stage-long-labs
-LONG := --verbose --durations 0 --durations-min 20
+LONG := --verbose --tb short --durations 0 --durations-min 20
 stage-long:
 	$(WORKERS) 3 $(LONG) -m 'long and (no_nodes or not lab)'
 

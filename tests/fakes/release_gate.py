@@ -15,6 +15,11 @@ def pytest_make_collect_report():
     return _fail_if_skipped((yield))
 
 
+def pytest_runtest_logreport(report):
+    if report.failed:  # pytest prints it only at the end, which may be an hour away
+        print(f"\n--- {report.nodeid} ({report.when})\n{report.longreprtext}", flush=True)
+
+
 def _fail_if_skipped(report):
     if report.skipped and not hasattr(report, "wasxfail"):
         reason = report.longrepr[2]
