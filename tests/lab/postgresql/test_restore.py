@@ -35,6 +35,9 @@ class Owner:
         self._create_tablespace("late")  # only the WAL knows of it
         self.sql("set role app; create table orders as select 'first order' as item")
         self.segment = self.sql("select pg_walfile_name(pg_switch_wal())")
+        for _ in range(3):  # so that the search for the last commit does not read that segment
+            self.sql("select txid_current()")
+            self.sql("select pg_switch_wal()")
         self.moment = self.sql("select now()")
         for table in ("early", "late"):
             self.sql(f"insert into {table} select generate_series(11, 40)")
@@ -110,8 +113,8 @@ def restore_through_an_outage(db, owner):
         if "a download has failed" in line:
             break
     db.lab.clear_faults()
-    owner.finish(process)
-    assert process.returncode == 0
+    printed = owner.finish(process)
+    assert process.returncode == 0, printed
     db.healthy()
     assert [db.psql(node, ROWS, "app") for node in db.nodes] == [WANTED] * 3
     owner.sql("drop table orders")
