@@ -130,13 +130,14 @@ stage-lab:
 stage-life:
 	$(PYTEST) --exitfirst tests/lab/life $(NOT_REPEATED:%=--deselect %)
 
-# The nodes' Python repeats the unit tests. RHEL's does so in the gate.
-.PHONY: stage-node-python stage-rhel-python
+.PHONY: stage-node-python
 stage-node-python: build/venv-node/.ready
 	$(<D)/$(REPEAT) $(QUICK) tests/unit tests/api
 
-stage-rhel-python: build/venv-rhel/.ready
-	$(<D)/$(REPEAT) $(QUICK) tests/unit tests/api
+# The tests of `make test` that need no nodes, with RHEL's Python 3.12.
+.PHONY: test-rhel-python
+test-rhel-python: build/venv-rhel/.ready test-deps postgresql-deps
+	$(<D)/$(REPEAT) --dist loadfile --numprocesses 3 $(QUICK) $(FIRST_TESTS)
 
 REPEAT := $(PYTEST:$(VENV)/%=%)
 build/venv-node/.ready: INTERPRETER := /usr/bin/python3

@@ -10,7 +10,7 @@ import qemu_guest
 from muster_helper.data_volume.blank import MKFS
 from muster_supervisor.duties import growth
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.lab, pytest.mark.no_nodes, pytest.mark.long, pytest.mark.timeout(3600)]
 
 TRIAL = f"""\
 size() {{ echo "trial: $(df --block-size=1G --output=size /mnt | tail -1) GiB"; }}

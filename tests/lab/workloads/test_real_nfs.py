@@ -15,7 +15,7 @@ from muster_spec.tables import efs
 from muster_spec.tables.data import stores
 from muster_spec.tables.facts import Facts
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.lab, pytest.mark.no_nodes, pytest.mark.long, pytest.mark.timeout(3600)]
 
 ID, REGION, DIRECTORY = "fs-0123456789abcdef0", "eu-west-1", "/var/lib/app"
 SPEC = of_tables(
