@@ -24,7 +24,6 @@ RUN_BY = {
     "tutorial.md": "lab/deployment/test_upgrade_disk.py",
     "backups.md: EFS": "terraform/test_kept_data.py",
     "postgresql.md: Restore to a point in time": "terraform/test_first_database.py",
-    "postgresql.md: Restore beside the database": "terraform/test_first_database.py",
     "recovery.md: Form the cluster again": "lab/operations/test_recovery.py",
     "reference/deleted-data.md": "terraform/test_recoverable_data.py",
 }

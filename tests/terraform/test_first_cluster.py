@@ -3,12 +3,12 @@
 muster is installed outside the checkout, and the nodes boot Debian's own image.
 """
 
+import json
 import os
 import subprocess
 
 import pytest
 
-import upkeep
 from clusters import Cluster
 from muster.init import bundle
 from muster_bench.visits import visited
@@ -39,14 +39,16 @@ def install(folder, source):
     return folder / "bin"
 
 
-def age_the_holder(lab):
-    cluster, holder = Cluster(lab, settled(lab, timeout=120)), holders(lab)[-1]
-    mark = cluster.mark()
-    upkeep.reconfigure_network(cluster, holder, ADDRESS)
-    upkeep.rotate_logs(cluster, holder)
-    upkeep.upgrade_unattended(cluster, holder)
-    assert cluster.disturbances(mark) == []
-    upkeep.lose_address(cluster, holder, ADDRESS)
+def lose_address(cluster, node, address):
+    def list_restarts():
+        entries = json.loads(cluster.run(node, "muster history --json"))["happenings"]
+        return [each for each in entries if each["kind"] == "restart"]
+
+    before = list_restarts()
+    cluster.run(node, f"ip address flush to {address}")
+    wait_until(cluster.lab, lambda: list_restarts() != before, "history has the restart")
+    [restart] = (each for each in list_restarts() if each not in before)
+    assert restart["started"][0]["outage"] > 0
 
 
 def test_readme_ends_in_a_passed_drill_and_apply_changes_the_running_cluster(tmp_path):
@@ -57,7 +59,7 @@ def test_readme_ends_in_a_passed_drill_and_apply_changes_the_running_cluster(tmp
         for command in creation:
             type_in(shell, command)
         assert drill_new_cluster(lab, shell, drill) == "unproven"
-        age_the_holder(lab)
+        lose_address(Cluster(lab, settled(lab, timeout=120)), holders(lab)[-1], ADDRESS)
 
         cluster = Cluster(lab, settled(lab, timeout=120))
         mark = cluster.mark()

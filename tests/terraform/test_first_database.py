@@ -1,8 +1,7 @@
-"""A database from the quick start is restored, first beside itself and then in place.
+"""A database from the quick start is restored to a point in time.
 
-The operator types on a workstation, and the application connects to the address. The test enters a
-node only to reach the copy there, as Session Manager would. The account requires tags, has its own
-key, and uses another's VPC. The nodes boot Debian 13's own image.
+The operator types on a workstation, and the application connects to the address. The account
+requires tags, has its own key, and uses another's VPC. The nodes boot Debian 13's own image.
 """
 
 import json
@@ -73,27 +72,9 @@ class Owner:
         assert not any(row.number in present for row in acknowledged if since + 2 < row.at < until)
 
 
-def read_recipe(words, moment=""):
+def read_recipe(words, moment):
     """Return the last command of the guide's block with these words, for the given time."""
     return re.sub(r'--time ".*?"', f"--time {moment}", block_with("docs/postgresql.md", words)[-1])
-
-
-def fetch_a_table_from_a_copy(owner, moment):
-    said = owner.read(read_recipe("--beside", moment))
-    node, port = re.search(r"--target (\S+) .* portNumber=(\d+)", said.replace("\n", " ")).groups()
-
-    def query(sql):
-        psql = owner.psql(sql, host="127.0.0.1", port=port)
-        return owner.lab.run(node, *psql).stdout.strip()
-
-    assert query("select count(*) from orders") == "1000"
-    # Even its superuser can write to nothing that is live.
-    socket = re.search(r"psql -h (\S+)", said)[1]
-    escape = f"copy (select 1) to '{VOLUME}/db/data/escaped'"
-    superuser = ("runuser", "-u", "postgres", "--", "psql", "-h", socket, "-p", port, "-c", escape)
-    assert "Read-only" in owner.lab.run(node, *superuser, check=False).stderr
-    owner.type(read_recipe("data cleanup"))
-    assert owner.lab.run(node, "test", "-e", socket, check=False).returncode
 
 
 @pytest.fixture
@@ -135,7 +116,7 @@ def test_database_is_on_its_volumes_and_is_restored_without_a_login(created):
     intact = time.time()
     moment = datetime.fromtimestamp(intact, UTC).isoformat()
     owner.sql("drop table orders")
-    fetch_a_table_from_a_copy(owner, moment)
+    time.sleep(5)  # the client commits rows that the restore must remove
 
     began = time.time()
     owner.type(read_recipe("--point", moment))

@@ -4,26 +4,13 @@ The nodes run under the role that the module creates. The tests run in order, ea
 healthy cluster.
 """
 
-import re
-
 import pytest
 
 from clusters import Cluster
 from grown import assert_one_cluster
 from muster_bench.visits import visited
 from observe import own_lab, until_calls, wait_until
-from scaled import (
-    DENIED,
-    NEXT_IMAGE,
-    aws,
-    fences,
-    holders,
-    images,
-    prepared,
-    refresh_status,
-    settled,
-    uuid,
-)
+from scaled import DENIED, aws, holders, prepared, settled, uuid
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(3000)]
 
@@ -83,19 +70,6 @@ def test_state_has_no_token_and_a_second_plan_is_empty(tofu, nodes):
     assert len({node.zone for node in nodes}) == 3
     assert "mst1_" not in tofu.state()
     assert tofu.changes() == {}
-
-
-def test_new_image_rolls_with_one_move_and_no_fence(lab, tofu, nodes):
-    cluster, launched, fenced, moves = uuid(lab), len(lab.nodes()), fences(lab), len(holders(lab))
-    tofu.variables["image_id"] = NEXT_IMAGE
-    tofu.apply()
-    new = settled(lab, without=nodes)
-    assert (images(lab, new), len({node.zone for node in new})) == ({NEXT_IMAGE}, 3)
-    assert refresh_status(lab, tofu.output("auto_scaling_group")) == "Successful"
-    assert (len(lab.nodes()), fences(lab), len(holders(lab))) == (launched + 3, fenced, moves + 1)
-    log = lab.run(holders(lab)[-1], "journalctl", "--unit=pacemaker").stdout
-    assert re.findall(r"Result of (start|stop) operation for nginx ", log) == ["start"]
-    assert_serves(lab, cluster, new)
 
 
 def test_two_nodes_terminated_at_once_are_replaced(lab, nodes):

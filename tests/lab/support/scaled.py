@@ -67,16 +67,6 @@ def settled(lab, without=(), timeout=1800, goal="healthy"):
     return members(lab)
 
 
-def refresh_status(lab, name):
-    group = f"--auto-scaling-group-name={name}"
-    return aws(lab, "autoscaling describe-instance-refreshes", "InstanceRefreshes[0].Status", group)
-
-
-def images(lab, nodes):
-    named = ("--instance-ids", *ids(nodes))
-    return set(aws(lab, "ec2 describe-instances", "Reservations[].Instances[].ImageId", *named))
-
-
 def holders(lab):
     """Return the ids of the instances that have had the address, in order."""
     calls = lab.calls(action="ReplaceRoute")
