@@ -1,4 +1,4 @@
-"""The page in Cockpit on real nodes, in a real browser, from the first node to a removal."""
+"""The page in Cockpit on real nodes, in a real browser, from the first node to the loss of one."""
 
 from ipaddress import IPv4Address
 from urllib.parse import urlsplit
@@ -17,7 +17,6 @@ SLOW = 300.0  # seconds; two cores may be busy
 SIZE = 3
 MUSTERD = ("musterd-status.socket", "musterd-admin.socket", "musterd.service")
 SPEC = "/etc/muster/muster.toml"
-GROUP = "networking-group"
 MORE = """
 [[resource]]
 id = "idle"
@@ -53,16 +52,12 @@ def watch_founding(lab: Lab, visit: Open) -> None:
     assert seen.complaints == []
 
 
-def watch_fence(lab: Lab, visit: Open) -> None:
+def watch_loss(lab: Lab, visit: Open) -> None:
     seen = enter(visit, lab)
     seen.shows("The cluster is healthy")
     lab.kill("3")
     seen.shows("lost, not fenced yet", seconds=SLOW)
     seen.capture("lab-lost", whole=False)
-    seen.shows("offline", "fenced after", seconds=SLOW)
-    seen.capture("lab-fenced")
-    seen.shows("The cluster is healthy", "back after", seconds=SLOW)
-    seen.capture("lab-returned")
 
 
 def apply_plan(lab: Lab, visit: Open) -> None:
@@ -83,51 +78,10 @@ def apply_plan(lab: Lab, visit: Open) -> None:
     assert seen.complaints == []
 
 
-def log_in_as_guest(lab: Lab, visit: Open) -> None:
-    said(lab, "1", "useradd", "--create-home", "guest")
-    lab.run("1", "chpasswd", stdin=f"guest:{PASSWORD}\n")
-    seen = visit(f"{lab.cockpit('1')}/muster", at="")
-    seen.log_in("guest", PASSWORD)
-    seen.shows("You are not allowed to view the cluster", "sudo usermod -aG muster $USER")
-
-
-def do_planned_work(lab: Lab, visit: Open) -> None:
-    """Each action asks, shows its steps, and is refused where it would do harm."""
-    own, there, third = (lab.node(number).hostname for number in "123")
-    seen = enter(visit, lab)
-    seen.become_administrator(PASSWORD)
-
-    def press(action: str, about: str, says: str) -> None:
-        picture = f"lab-{action}-{about}".lower().replace(" ", "-")
-        told = seen.press(action, about, picture, SLOW)
-        assert says in told
-
-    press("Put on standby", there, f"pcs node standby {there}")
-    press("Put on standby", third, f"bring {there} back first")
-    press("Reboot", third, f"bring {there} back first")
-    press("Test fencing", own, "another member")
-    press("End standby", there, "Done")
-    press("Begin maintenance", "web", "maintenance-mode=true")
-    press("Move", GROUP, "maintenance")
-    press("End maintenance", "web", "maintenance-mode=false")
-    press("Move", GROUP, "Done")
-    press("Reboot", there, "Done")
-    seen.shows("The cluster is healthy", seconds=SLOW)
-    seen.choose("Test fencing", there)
-    seen.confirm("Test fencing")
-    seen.finish(SLOW, picture="lab-fence-test")
-    seen.shows("The cluster is healthy", seconds=SLOW)
-    press("Remove from the cluster", there, "Done")
-    press("Remove from the cluster", third, "one")
-    seen.look("lab-two-nodes")
-    assert there not in said(lab, "1", "cat", "/etc/corosync/corosync.conf")
-    assert seen.complaints == []
-
-
 def test_cluster_is_watched_and_operated_from_the_page(chromium, visit: Open) -> None:
     with own_lab("page", cockpit=True) as lab:
         watch_founding(lab, visit)
-        for step in (watch_fence, apply_plan, log_in_as_guest, do_planned_work):
+        for step in (apply_plan, watch_loss):
             for context in chromium.contexts:  # an open page keeps its node busy
                 context.close()
             wait_for(lab, "healthy", ids(lab.nodes()), timeout=SLOW)

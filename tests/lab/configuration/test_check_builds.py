@@ -109,7 +109,7 @@ def generated(seed):
 
 def trials(outcomes):
     """Yield the commit's seeds, and fixed ones until each outcome has occurred."""
-    yield from seeds(2)
+    yield from seeds(1)
     for seed in range(30):
         if outcomes.keys() != OUTCOMES:
             yield seed

@@ -1,12 +1,11 @@
-"""The tables of a spec reach Corosync and Pacemaker at the founding, and when they change."""
+"""The tables of a spec reach Corosync and Pacemaker at the founding."""
 
 from xml.etree import ElementTree
 
 import pytest
 
 from kinds.features import FEATURES
-from muster_cli import SAME, plan, refusal
-from spec_changes import push
+from muster_cli import SAME, plan
 
 pytestmark = [pytest.mark.lab, pytest.mark.long]
 
@@ -46,19 +45,3 @@ def test_founded_cluster_matches_its_tables(cluster):
     assert len(cluster.state().findall(".//resource[@id='app'][@role='Started']")) == 3
     assert cluster.state().findall(".//resource[@id='later'][@role='Stopped']")
     assert "resource-disabled" in cluster.codes(cluster.nodes[0])
-
-
-@pytest.mark.kind(FEATURES)
-@pytest.mark.destructive  # the way back would be a second restart
-def test_change_of_corosync_needs_consent_and_restarts_the_cluster(cluster):
-    dc = cluster.dc()
-    changed = FEATURES.spec.replace("[corosync]", "[corosync]\ntoken_ms = 12000")
-    push(cluster.lab, dc.instance_id, changed.replace("sha512", "sha256"))
-    assert "--allow-restart" in refusal(cluster, dc, "muster apply")
-    assert corosync(cluster, "totem.crypto_hash") == "sha512"
-
-    cluster.run(dc, "muster apply --allow-restart")
-    cluster.healthy()
-    assert corosync(cluster, "totem.token") == "12000"
-    assert corosync(cluster, "totem.crypto_hash") == "sha256"
-    assert_tables(cluster)

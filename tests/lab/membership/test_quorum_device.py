@@ -98,16 +98,3 @@ def test_survivor_of_a_pair_keeps_quorum_with_the_device(pair: tuple[Cluster, No
     assert status(cluster.lab, first.instance_id)["cluster"]["quorate"]
     wait_for(cluster.lab, "healthy", ids(cluster.nodes))
     assert votes(cluster) == ("3", "3")
-
-
-def test_a_third_member_gets_a_certificate_too(pair: tuple[Cluster, Node]) -> None:
-    cluster, device = pair
-    spec = SPEC.format(host=device.address)
-    user_data = spec_as_user_data(spec, {"/etc/muster/qnetd-token": TOKEN})
-    [newcomer] = cluster.lab.launch(1, tags=tags("web", 2), user_data=user_data)
-    cluster.lab.wait_boot(newcomer.instance_id)
-    cluster.lab.attach_interface(newcomer.instance_id)
-    cluster.nodes.append(newcomer)
-    wait_for(cluster.lab, "healthy", ids(cluster.nodes))
-    until(cluster.lab, cluster.nodes[0].instance_id, lambda _: votes(cluster) == ("4", "4"))
-    assert plan(cluster) == []

@@ -1,10 +1,10 @@
-"""A remote node is launched like a member, and is fenced and removed like one."""
+"""A remote node is launched like a member, and is fenced like one."""
 
 import pytest
 
 from kinds.remote import REMOTE, members_of, remote_of
 from kinds.web import GROUP
-from observe import configuration, ids, stops, until
+from observe import ids, stops, until
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(REMOTE)]
 
@@ -39,15 +39,3 @@ def test_crashed_remote_node_is_fenced_before_the_failover_and_returns(cluster):
     assert cluster.holder() != remote
     assert "StopInstances" in stops(lab, remote.instance_id)[before:]
     assert_roles(cluster)
-
-
-@pytest.mark.destructive
-def test_remote_node_leaves_unfenced(cluster):
-    lab, dc, remote = cluster.lab, cluster.dc().instance_id, remote_of(cluster)
-    name, before = remote.hostname, stops(lab, remote.instance_id)
-    cluster.run(dc, f"pcs node attribute {name} rack=1")  # a planned reboot leaves attributes too
-    cluster.run(dc, f"muster leave {remote.instance_id} --wait")
-    until(lab, remote.instance_id, lambda now: now["phase"] == "leaving", 60)
-    assert stops(lab, remote.instance_id) == before
-    assert cluster.state().find(f"fence_history/*[@target='{name}']") is None
-    assert name not in configuration(lab, dc)

@@ -58,7 +58,7 @@ ELSEWHERE = {
     **dict.fromkeys(("muster data ", "muster logs --cluster"), "terraform/test_first_database.py"),
     **dict.fromkeys(OF_EFS, "terraform/test_kept_data.py"),
     **dict.fromkeys((*OF_UPGRADE, "curl --fail --output ~/"), "terraform/test_upgrade_guide.py"),
-    "sudo muster token rotate": "operations/test_token_rotation.py",
+    "sudo muster token rotate": "security/test_rotation_confirmed.py",
     "sudo muster join --cluster web": "operations/test_recovery.py",
 }
 # Steps 3 to 5 of aws-cli.md, which the fixture runs.

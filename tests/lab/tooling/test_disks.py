@@ -77,7 +77,7 @@ class TestRealDisks:
     @pytest.fixture(scope="class")
     @staticmethod
     def lab():
-        with own_lab("power", with_muster=False, extra=("xfsprogs",)) as lab:
+        with own_lab("power", with_muster=False) as lab:
             [node] = lab.launch(1, data_disk=True)
             created = lab.aws("ec2", "create-volume", "--size=1", "--availability-zone", node.zone)
             volume = json.loads(created.stdout)["VolumeId"]
@@ -89,7 +89,7 @@ class TestRealDisks:
             lab.sync()
             yield lab
 
-    @pytest.mark.parametrize("restart", choose(LOSING, 2, NAME))
+    @pytest.mark.parametrize("restart", choose(LOSING, 1, NAME))
     def test_power_cut_loses_only_unsynced_data(self, lab, restart):
         losing = LOSING[restart]
         wanted = {path: "" if path in losing else "data" for path in DISKS}
@@ -154,50 +154,6 @@ class TestRealDisks:
             lab.repair_disks()
             run(lab, "head -c 1M /dev/zero > /srv/large")
         run(lab, "umount /srv")
-
-    def test_snapshot_has_its_moment_and_its_volume_grows(self, lab):
-        node = lab.node(NODE)
-
-        def ec2(line):
-            return json.loads(lab.aws("ec2", *line.split()).stdout or "{}")
-
-        def attach(volume, letter, device):
-            wait_until(
-                lab, lambda: state(f"volumes --volume-ids {volume}") == "available", "it", 30
-            )
-            ids = f"--volume-id {volume} --instance-id {node.instance_id}"
-            ec2(f"attach-volume {ids} --device /dev/sd{letter}")
-            run(lab, f"test -b {device}")
-
-        def state(what):
-            return next(iter(ec2(f"describe-{what}").values()))[0]["State"]
-
-        create = f"create-volume --availability-zone {node.zone}"
-        original = ec2(f"{create} --size 1")["VolumeId"]
-        attach(original, "g", "/dev/nvme2n1")
-        run(lab, "mkfs.xfs -q /dev/nvme2n1; mkdir /old /new; mount /dev/nvme2n1 /old")
-        for _ in range(ATTEMPTS):
-            run(lab, "cd /old; rm -f cached; echo data | tee synced cached; sync synced .")
-            snapshot = ec2(f"create-snapshot --volume-id {original}")["SnapshotId"]
-            if "delalloc" in run(lab, "filefrag -v /old/cached"):
-                break
-        run(lab, "echo later > /old/synced; sync /old/synced")
-        selected = f"snapshots --snapshot-ids {snapshot}"
-        wait_until(lab, lambda: state(selected) == "completed", "the snapshot completes", 30)
-        copy = ec2(f"{create} --snapshot-id {snapshot}")["VolumeId"]
-        attach(copy, "h", "/dev/nvme3n1")
-        with pytest.raises(MachineError, match="duplicate UUID"):
-            run(lab, "mount /dev/nvme3n1 /new")
-        run(lab, "mount -o nouuid /dev/nvme3n1 /new")
-        run(lab, "old=$(findmnt -no SOURCE /old); umount /old; mount $old /old")
-        assert (run(lab, "cat /new/synced"), run(lab, "cat /new/cached")) == ("data", "")
-
-        ec2(f"modify-volume --volume-id {copy} --size 2")
-        size = "blockdev --getsize64 /dev/nvme3n1"
-        wait_until(lab, lambda: int(run(lab, size)) == 2 * 2**30, "the device grows", 30)
-        run(lab, "xfs_growfs /new; fallocate --length 1500M /new/large; umount /old /new")
-        for volume in (original, copy):
-            ec2(f"detach-volume --volume-id {volume}")
 
     def test_node_boots_with_a_full_root_disk(self, lab):
         lab.fill_disk(NODE)

@@ -3,9 +3,9 @@
 import pytest
 
 from baseline import Baseline
-from kinds.web import SERVICE, TRIO13
+from kinds.web import SERVICE, TRIO
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(TRIO13)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(TRIO)]
 
 
 def test_restoration_disturbs_nothing_and_a_stop_would_be_noticed(cluster):
