@@ -2,8 +2,6 @@
 
 import pytest
 
-import balancer
-from muster_bench.commits import committing
 from postgresql import Database
 
 
@@ -15,11 +13,4 @@ def db(cluster):
 @pytest.fixture
 def commits(db):
     with db.client() as client:
-        yield client
-
-
-@pytest.fixture
-def balanced_commits(db):
-    with committing(db.lab, [balancer.find(db.lab).dns_name], db.login()) as client:
-        client.wait_for_commits(timeout=120)
         yield client

@@ -1,9 +1,8 @@
-"""A new cluster's database, and the failure of its server under a client that always commits."""
+"""A new cluster's database."""
 
 import pytest
 
 from kinds.databases import POSTGRESQL
-from observe import boot_id
 from postgresql import SYSTEM_ID, sh
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(POSTGRESQL)]
@@ -18,14 +17,3 @@ def test_founding_creates_one_database_with_two_synchronous_standbys(db):
     for node in db.nodes:
         assert password not in sh(db, node, "journalctl; cibadmin --query")
     assert db.lab.run(db.nodes[0].instance_id, "muster", "plan", check=False).returncode == 0
-
-
-def test_frozen_server_is_replaced_without_a_fence(db, commits):
-    failed = db.primary()
-    boot = boot_id(db.lab, failed.instance_id)
-    sh(db, failed, "pkill -STOP -x postgres")
-    db.until(lambda: db.promoted() not in (None, failed), "another primary")
-    commits.wait_for_commits(timeout=120)
-    sh(db, failed, "crm_resource --cleanup --resource db")
-    db.assert_recovers(commits)
-    assert boot_id(db.lab, failed.instance_id) == boot

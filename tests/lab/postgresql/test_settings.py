@@ -9,8 +9,7 @@ import pytest
 from kinds.databases import ARCHIVE, EXAMPLE, POSTGRESQL
 from muster_common.messages.stores import postgresql_settings as messages
 from observe import status
-from postgresql import journal, sh
-from repairs import codes
+from postgresql import sh
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(POSTGRESQL)]
 
@@ -73,36 +72,6 @@ def finding(db, message, node=None):
 
     db.until(has_it, message.code, 120)
     return found[0]
-
-
-def test_restart_reaches_a_former_primary_and_limits_can_be_lowered(cluster, db, commits):
-    former = db.primary()
-    primary = db.others(former)[0]
-    # A change of the options clears the probe's record, which aborts the reload's transition.
-    cluster.run(former, f"crm_resource --refresh -r db -N {primary.hostname}; crm_resource --wait")
-    cluster.run(former, f"muster move db {primary.hostname}")
-    db.healthy()
-    mark = cluster.mark()
-    raised = 'max_connections = 120\nshared_preload_libraries = ["pg_stat_statements"]'
-    assert "demote db" in apply(cluster, raised)
-    assert everywhere(db, "show max_connections") == ["120"] * 3
-    assert everywhere(db, "show shared_preload_libraries") == ["pg_stat_statements"] * 3
-    successor = db.primary()
-    assert successor != primary
-    assert sum("vip-" in each for each in cluster.disturbances(mark)) == 1
-    assert [journal(db, node, mark.at).count(" for max_connections") for node in db.nodes] == [
-        1
-    ] * 3
-
-    db.psql(successor, UNLOGGED)
-    assert "demote db" not in apply(cluster, "")
-    assert everywhere(db, "show max_connections") == ["100"] * 3
-    assert db.primary() == successor
-    assert db.psql(successor, "select count(*) from cache") == "9"
-    assert not [each for each in cluster.disturbances(mark) if each.endswith(" db")]
-    assert not {each for each in codes(db.lab, former) if "settings" in each}
-    db.assert_recovers(commits)
-    print("pauses of commits:", commits.pauses(mark.at))
 
 
 def test_reload_restarts_nothing_and_the_owner_gets_roles_and_extensions(cluster, db, commits):

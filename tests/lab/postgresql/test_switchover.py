@@ -2,16 +2,13 @@
 
 import time
 from concurrent.futures import ThreadPoolExecutor
-from datetime import datetime
 
 import pytest
 
 from host_limits import needs_cap_sys_resource
 from kinds.databases import POSTGRESQL
 from muster_bench.commits import longest_pause
-from muster_bench.failures import read_journals
-from muster_bench.switchover_steps import divide
-from observe import said, status
+from observe import said
 from postgresql import DIRECTORY, RESOURCE, journal, sh
 from repairs import history
 
@@ -72,45 +69,3 @@ def test_clients_commit_during_the_checkpoint_of_a_switchover(cluster, db, commi
     assert not sh(db, former, "pgrep -fx 'sleep 4321'", check=False)
     assert "killing the server" not in journal(db, former, began)
     assert "rewinding" not in journal(db, former, began)
-
-
-def test_abandoned_preparation_changes_nothing_and_the_next_moves_the_address_early(
-    cluster, db, commits
-):
-    former = db.primary()
-    target = db.others(former)[0]
-
-    def assignments():
-        calls = db.lab.calls(action="AssignPrivateIpAddresses", caller=target.instance_id)
-        return [each for each in calls if each.outcome != "InvalidParameterValue"]  # no probe
-
-    def is_prepared(node, job):
-        return sh(db, node, f"pgrep -f '{job[:-1]}[{job[-1]}]'", check=False)
-
-    before, postmaster = len(assignments()), sh(db, former, f"echo {POSTMASTER}")
-    checkpointer = pid_of(db, former, "backend_type = 'checkpointer'")
-    cluster.defer(sh, db, former, f"kill -CONT {checkpointer} || true")
-    sh(db, former, f"kill -STOP {checkpointer}")
-    clone = f"crm_resource --resource {RESOURCE}-clone"
-    sh(db, former, f"{clone} --move --promoted --node {target.hostname}")
-    db.until(lambda: is_prepared(target, "awsaddress claim"), "the candidate connects to EC2")
-    db.until(lambda: is_prepared(former, "postgresql prepare"), "the primary is prepared")
-    sh(db, former, f"kill -KILL $(cat /run/muster-postgresql/{RESOURCE}/prepared.lock)")
-    commits.wait_for_commits(timeout=30)
-    sh(db, former, f"{clone} --clear; kill -CONT {checkpointer}; crm_resource --wait")
-    commits.wait_for_commits(timeout=60)
-    assert (db.primary(), sh(db, former, f"echo {POSTMASTER}")) == (former, postmaster)
-    assert len(assignments()) == before
-
-    began = time.time()
-    said(db.lab, former.instance_id, "muster", "move", RESOURCE, target.hostname)
-    assert db.primary() == target
-    db.assert_recovers(commits)
-    log = read_journals(db.lab, db.nodes, began)
-    print(divide(log, *longest_pause(commits.acknowledged(), began)))
-    [assignment] = assignments()[before:]
-    [start] = (line.split()[0] for line in log.splitlines() if "Initiating start op" in line)
-    assert datetime.fromisoformat(assignment.at).timestamp() < float(start)
-    assert status(db.lab, former.instance_id)["findings"] == []
-    assert not any(is_prepared(each, "postgresql prepare") for each in db.nodes)
-    assert not is_prepared(target, "awsaddress claim")

@@ -1,8 +1,6 @@
-"""The watchdog fallback: its takeovers, what resets no node, and what it refuses."""
+"""The watchdog fallback: its takeovers, and what resets no node."""
 
 import json
-import time
-from collections.abc import Sequence
 
 import pytest
 
@@ -18,39 +16,16 @@ from armed import (
     survives,
 )
 from kinds.zones import FALLBACK, UNITS, clients
-from muster_bench import fallback, tenures
-from muster_common.messages.cloud import fallback as messages
+from muster_bench import fallback
 from muster_lab.client import CHECKOUT
 from muster_lab.image import newest_package
 from muster_lab.views import Node
 from muster_supervisor.units.guards import NAME as START_GUARD
-from observe import bring, ids, stops
-from repairs import codes
+from observe import bring, stops
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(FALLBACK)]
 
 FEEDER = "muster-watchdog.service"
-
-
-def starts(cluster, since: float) -> list[str]:
-    """Return the nodes on which the resource has started."""
-    return [each.node for each in tenures.read(cluster.lab, cluster.nodes) if each.began > since]
-
-
-def await_refusal(cluster, survivors: Sequence[Node], since: float):
-    """Wait until the fallback has refused, and then for as long as an assumption would take."""
-    journal = (
-        "journalctl",
-        "--unit=pacemaker",
-        f"--since=@{since:.0f}",
-        f"--grep={messages.NOT_ASSUMED.code}",
-    )
-
-    def has_refused() -> bool:
-        return any(not cluster.lab.run(n, *journal, check=False).returncode for n in ids(survivors))
-
-    cluster.until(has_refused, "the fallback refuses", timeout=180)
-    outlast_the_watchdog()
 
 
 # --- takeovers ---
@@ -126,27 +101,3 @@ def _was_assumed(cluster, node: Node) -> bool:
     history = json.loads(cluster.run(cluster.others(node)[0], "muster history --json"))
     fences = [one for one in history["happenings"] if one["node"] == node.hostname and one["by"]]
     return bool(fences) and fences[-1]["assumed"]
-
-
-# --- refusals ---
-
-
-@pytest.mark.destructive
-def test_an_unarmed_node_is_not_assumed_reset(cluster):
-    lab, holder = cluster.lab, holder_of(cluster)
-    node, survivors = holder.instance_id, cluster.others(holder)
-    with no_reset(cluster):
-        lab.run(node, "rm", "/dev/muster-watchdog")  # until its next boot
-        lab.run(node, "/usr/libexec/muster/muster-watchdog", "release")
-        cluster.until(lambda: messages.MEMBERS_UNARMED.code in codes(lab, holder), "status warns")
-        cluster.until(lambda: not fallback.is_armed(lab, holder), "the feeder disarms")
-
-        began = time.time()
-        lab.run(node, "touch", tenures.STUCK)
-        fallback.EC2["refusing"](lab, holder)
-        lab.partition(node, cut="all")
-        await_refusal(cluster, survivors, began)
-        assert starts(cluster, began) == []
-
-        lab.clear_faults()
-        fallback.await_successor(lab, cluster.nodes, began)

@@ -1,8 +1,6 @@
 """Clusters with PostgreSQL, under the policy that `muster policy` prints."""
 
 import archives
-import balancer
-import postgresql
 from clusters import Kind
 from muster_lab.client import CHECKOUT
 from postgresql import PACKAGES, Database
@@ -27,21 +25,6 @@ def _unblock(cluster):
     cluster.everywhere("iptables -F INPUT")
 
 
-def _launch_in_zones(lab):
-    balancer.create(lab, postgresql.CLUSTER, 5432)
-    for subnet in balancer.subnets(lab).values():
-        lab.launch(subnet_id=subnet, **ZONED.options)
-
-
 POSTGRESQL = database_kind("postgresql", f'{EXAMPLE}options = {{ archive = "{ARCHIVE}" }}\n')
 # On the release that SUITE= selects, so that CI needs no second package and base image.
 POSTGRESQL_IN_CI = database_kind("pg-ci", POSTGRESQL.spec, suite=None)
-# Three zones and a balancer, without an archive.
-ZONED = database_kind(
-    "pg-zones",
-    postgresql.spec().replace(
-        f'private_ip = "{postgresql.ADDRESS}"', 'kind = "balancer"\nport = 5432'
-    ),
-    suite="bookworm",
-    launch=_launch_in_zones,
-)
