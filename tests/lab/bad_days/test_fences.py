@@ -7,7 +7,7 @@ import pytest
 
 from guides import fill, read_recipe
 from incidents import DENIED, MUSTERD, place, served_by, spare_of
-from kinds.web import TRIO, TRIO13
+from kinds.web import TRIO
 from muster_common.messages import phases
 from muster_common.messages.cloud.fence_agent import SHUTDOWN_NOT_SKIPPED
 from muster_common.messages.cluster.health import FENCE_FAILING
@@ -77,7 +77,6 @@ def stop_manually(cluster, node):
     cluster.until(is_stopped, "EC2 answers that it has stopped")
 
 
-@pytest.mark.kind(TRIO13)
 def test_holder_that_nodes_may_not_stop_is_stopped_manually(cluster):
     holder = crash_unstoppable_holder(cluster, DENIED)
     stop_manually(cluster, holder)

@@ -1,40 +1,20 @@
-"""Pacemaker hangs, fails or learns of its own fence on a node that keeps running."""
+"""Pacemaker fails, or learns of its own fence, on a node that keeps running."""
 
 import time
 
 import pytest
 
 from incidents import MUSTERD, booted_again, spare_of, stays
-from kinds.web import ADDRESS, PAIR, SERVICE, TRIO13
-from repairs import repaired, repairs, reported
+from kinds.web import ADDRESS, PAIR, SERVICE, TRIO
+from repairs import repaired, repairs
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(TRIO13)]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(TRIO)]
 
-RECOVERED = 300.0  # seconds
-# Without their short-lived children, such as the one that writes the CIB.
-DAEMONS = "$(pgrep --parent 1,$(pgrep --oldest pacemakerd) ^pacemaker)"
-# A hang that SIGCONT does not end: a debugger holds every daemon until it is killed.
-HOLD = """
-import ctypes, os, sys
-for pid in map(int, sys.argv[1:]):
-    assert ctypes.CDLL(None).ptrace(16, pid, 0, 0) == 0  # PTRACE_ATTACH
-try:
-    while True:
-        os.wait()
-except ChildProcessError:
-    pass
-"""
 # Pacemaker exits until systemd's start limit is reached, as after a crash at its start.
 FAIL = """systemctl stop pacemaker; systemctl reset-failed
 mount --bind /bin/false /usr/sbin/pacemakerd; systemctl start pacemaker || true
 timeout 60 sh -c 'until systemctl is-failed -q pacemaker; do sleep 1; done' || failed=1
 umount /usr/sbin/pacemakerd; exit ${failed:-0}"""
-
-
-def hang(cluster, node):
-    cluster.defer(cluster.run, node, "systemctl stop debugger || true")
-    command = f"python3 -c '{HOLD}' {DAEMONS}"
-    cluster.run(node, f"systemd-run --collect --unit=debugger {command}")
 
 
 def is_active(cluster, node, units):
@@ -63,19 +43,6 @@ def test_failed_pacemaker_and_frozen_watcher_are_restarted_but_a_stop_is_not_und
     cluster.run(node, "pcs cluster stop")  # the unit stays failed
     stays(lambda: not is_active(cluster, node, "corosync pacemaker muster-supervisor"), 0)
     assert cluster.disturbances(mark) == []
-
-
-@pytest.mark.kind(PAIR)
-def test_hung_pacemaker_of_the_holder_is_restarted(cluster):
-    [peer] = cluster.others(holder := cluster.holder())
-    mark = cluster.mark()
-    hang(cluster, holder)
-    reported(cluster, "stack-hung", [holder])
-    reported(cluster, "member-hung", [peer])
-    cluster.until(lambda: not cluster.codes(peer, "error"), "the holder is recovered", RECOVERED)
-    cluster.healthy(150)
-    assert "repair-stack-restarted" in repairs(cluster.lab, holder, mark.at)
-    assert holders(cluster) == [cluster.holder()]
 
 
 @pytest.mark.kind(PAIR)

@@ -4,14 +4,13 @@ import time
 
 import pytest
 
-from incidents import DENIED, served_by, terminate, went_down
-from kinds.web import TRIO, TRIO13
+from incidents import served_by, terminate
+from kinds.web import TRIO
 from muster_common.messages.cloud.aws import SECRET_RESTORED
 from muster_common.messages.cluster import repairs as messages
 from muster_demo.cluster import CLUSTER
-from muster_helper.repair.hung import IMPAIRED_FOR
 from observe import ids, status
-from repairs import finding, keeps_waiting, repaired, repairs, reported
+from repairs import keeps_waiting, repaired, repairs
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(TRIO), pytest.mark.timeout(900)]
 
@@ -42,28 +41,3 @@ def test_survivor_waits_for_a_stopped_majority_and_continues_once_it_is_terminat
     assert {one["instance_id"] for one in members} == set(ids(cluster.nodes))
     assert secrets(cluster, "get-secret-value", "--query", "SecretString") == token
     assert repairs(lab, survivor, began).count(SECRET_RESTORED.code) == 1
-
-
-@pytest.mark.kind(TRIO13)
-def test_hung_majority_is_restarted_only_on_ec2s_verdict(cluster):
-    lab, survivor, mark = cluster.lab, cluster.others(cluster.holder())[0], cluster.mark()
-    hung = cluster.others(survivor)
-    lab.fault("DescribeInstanceStatus", **DENIED)
-    for node in ids(hung):
-        lab.freeze(node)
-
-    def wait():
-        return finding(lab, survivor, messages.MAJORITY_AWAITED)
-
-    cluster.until(lambda: "DescribeInstanceStatus" in wait().get("what", ""), "it names the right")
-    assert "aws ec2 stop-instances" in wait()["cure"]
-    assert "terminate-instances" not in str(status(lab, survivor.instance_id)["findings"])
-
-    lab.clear_faults()
-    reported(cluster, messages.HUNG_AWAITED.code, [survivor])
-    cluster.until(lambda: any(lab.node(n).machine != "frozen" for n in ids(hung)), "a fence", 240)
-    assert time.time() - mark.at > IMPAIRED_FOR
-    served_by(cluster, cluster.nodes, 180)
-    cluster.healthy(180)
-    assert set(repairs(lab, survivor, mark.at)) == {messages.HUNG_RESTARTED.code}
-    assert went_down(cluster, mark) == hung

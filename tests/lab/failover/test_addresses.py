@@ -3,7 +3,7 @@
 import pytest
 
 from incidents import served_by, went_down
-from kinds.web import ADDRESS, TRIO, TRIO13
+from kinds.web import ADDRESS, TRIO
 from scaled import aws
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(TRIO)]
@@ -36,7 +36,6 @@ def test_agent_that_is_killed_after_ec2_has_moved_the_address_does_not_lose_it(c
     assert [cluster.holder().hostname] == owners(cluster) != [left.hostname]
 
 
-@pytest.mark.kind(TRIO13)
 def test_address_that_was_moved_in_ec2_is_taken_back(cluster):
     lab, mark = cluster.lab, cluster.mark()
     thief = cluster.others(cluster.holder())[0].instance_id

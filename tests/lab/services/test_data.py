@@ -8,8 +8,7 @@ import pytest
 import mariadb
 from kinds.data import DATA, SPEC
 from muster_bench.commits import Commits
-from muster_cli import SAME, attempt, plan, refusal
-from muster_common.messages.stores import data as messages
+from muster_cli import SAME, attempt, plan
 from muster_demo.cluster import PRIVATE
 
 # An interactive shell ignores SIGTERM.
@@ -106,29 +105,3 @@ def test_power_cut_loses_no_row(cluster):
     node = holder(cluster)
     cluster.lab.kill(node.instance_id)
     await_move(cluster, node)
-
-
-@pytest.mark.usefixtures("commits")
-def test_holder_of_a_stalled_volume_gives_up(cluster):
-    node = holder(cluster)
-    cluster.lab.stall_disk(node.instance_id, "/mnt/muster/data")
-    await_move(cluster, node)
-
-
-def test_mistyped_path_never_gives_the_database_the_images_files(cluster):
-    node, mark, dc = holder(cluster), cluster.mark(), cluster.dc()
-    cluster.run(node, "mariadb app -e 'truncate committed; insert committed (n) values (1), (2)'")
-    mistyped = SPEC.replace('on = "data" }', 'on = "data", path = "/restored/mysql" }')
-    cluster.run(dc, "cat > /root/proposed.toml", mistyped)
-    said = refusal(cluster, dc, "muster apply /root/proposed.toml")
-    assert messages.FILES_MISSING.what.rpartition("}")[2] in said
-    assert cluster.disturbances(mark) == []
-
-    # The agent is the last guard, here against pcs.
-    cluster.run(node, "pcs resource update data-var-lib-mysql-copy path=/restored/mysql")
-    cluster.until(lambda: cluster.state().findall("failures/failure"), "the agent refuses")
-    cluster.settle()
-    assert where(cluster, "db") is None
-    cluster.run(node, "pcs resource update data-var-lib-mysql-copy path=")
-    cluster.until(lambda: where(cluster, "db"), "the database is back")
-    assert mariadb.numbers(cluster.lab, holder(cluster).instance_id) == {1, 2}

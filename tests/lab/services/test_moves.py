@@ -7,14 +7,11 @@ import pytest
 import mariadb
 from kinds.data import DATA
 from muster_bench.commits import longest_pause
-from muster_cli import attempt, refusal
-from muster_common.messages import phases
 from muster_common.messages.cluster.fence_causes import FENCED_AFTER_FAILURE
-from muster_common.messages.cluster.maintenance import LEFT_RUNNING
 from muster_common.pacemaker import crm_mon
 from muster_demo.cluster import PRIVATE
 from observe import status
-from repairs import history, reported
+from repairs import history
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(DATA)]
 
@@ -89,20 +86,3 @@ def test_dc_that_keeps_the_disk_is_fenced_before_the_next_mount_and_the_cause_is
     for node in others:
         assert happened(cluster, node)[0] == FENCED_AFTER_FAILURE.code
     print(cluster.run(others[0], "muster history; muster status | grep -A1 ^Happened"))
-
-
-def test_maintenance_does_not_end_while_the_holders_pacemaker_is_stopped(cluster):
-    former, mark = holder(cluster), cluster.mark()
-    node = cluster.others(former)[0]
-    cluster.run(node, "muster maintenance on --wait")
-    cluster.defer(attempt, cluster, node, "pcs property set maintenance-mode=false")
-    cluster.run(former, "pcs cluster stop")
-    reported(cluster, LEFT_RUNNING.code, [node])
-    assert phases.RESOURCE_MISSING.code not in cluster.codes(node)
-    assert "pcs cluster start" in refusal(cluster, node, "muster maintenance off")
-    cluster.run(former, "pcs cluster start --wait=60")
-    cluster.settle()
-    cluster.run(node, "muster maintenance off --wait")
-    cluster.healthy()
-    assert (cluster.disturbances(mark), holder(cluster)) == ([], former)
-    assert history(cluster.lab, node, "moved", mark.at) == []

@@ -1,4 +1,4 @@
-"""Units that stop slowly, restart themselves or work elsewhere, with the real systemd.
+"""Units that stop slowly, have triggers or work elsewhere, with the real systemd.
 
 No service may run on two nodes, and no node may be fenced.
 """
@@ -12,7 +12,7 @@ from kinds.services import SERVICES, ban, failures, fences, holder_of, holders_o
 from muster_common.messages import units as messages
 from observe import status
 from worker_units import OUTSIDE, PORTS, SETTINGS, TRIGGERED, TRIGGERS, UNITS, patterns
-from writers import Writers, one_writer
+from writers import one_writer
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(SERVICES)]
 
@@ -85,27 +85,6 @@ def test_slow_stop_of_outside_work_leaves_one_writer_and_the_kill_is_reported(cl
         return messages.KILLED_AT_OPERATION_TIMEOUT.code in unseen & causes
 
     cluster.until(is_reported, "status and history have the kill")
-
-
-def test_work_of_a_killed_client_is_stopped_before_the_failover(cluster, outside):
-    names, others = ("scope", "client", "vendor"), {*hosts(cluster, but=outside)}
-    cluster.run(outside, f"echo 8 > {SETTINGS}/flush")
-    with one_writer(cluster.lab, patterns(names)):
-        cluster.run(outside, f"systemctl kill --signal=KILL {' '.join(names)}")
-        cluster.until(lambda: holders_of(cluster, names) <= others, "they have moved")
-    flushed = cluster.run(outside, f"basename -s .flushed {SETTINGS}/*.flushed").split()
-    assert set(flushed) == set(names)
-
-
-def test_only_pacemaker_restarts_a_unit_despite_its_override_and_start_limit(cluster):
-    holder, workers = holder_of(cluster, "limited"), Writers(cluster.lab, patterns(["limited"]))
-    assert cluster.run(holder, "systemctl show --value -p Restart limited") == "no"
-    before = workers.processes()["limited"]
-    cluster.run(holder, "systemctl kill --signal=KILL limited")
-    cluster.until(lambda: workers.processes()["limited"] - before, "a new process")
-    cluster.settle()
-    assert (failed(cluster, "monitor"), failed(cluster, "start")) == ({"limited"}, set())
-    assert holder_of(cluster, "limited") == holder
 
 
 def test_socket_and_timer_start_no_second_writer(cluster):

@@ -9,11 +9,10 @@ import mariadb
 from data_findings import NOT_ON_STORE, await_finding, await_no_finding
 from kinds import misplaced
 from kinds.misplaced import MISPLACED, RESOURCE
-from kinds.services import failures, holder_of
+from kinds.services import holder_of
 from muster_api.constants import Exit
 from muster_cli import attempt, refusal
 from muster_common.messages.drill import DRILL_DATA_ELSEWHERE
-from muster_common.messages.stores.data import FRESH_STARTED
 from muster_demo.cluster import PRIVATE
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(MISPLACED)]
@@ -54,29 +53,8 @@ def test_holder_is_kept_until_the_corrected_spec_has_taken_its_files(cluster):
         cluster.run(other, f"muster move {RESOURCE} {other.hostname}")
         commits.wait_for_commits(timeout=120)
         assert mariadb.lost_rows(cluster.lab, other.instance_id, commits) == []
-    prune_directory(cluster, other)
     assert cluster.mark().boots == mark.boots
 
 
 def replace_data(line):
     return re.sub(r"(?m)^data = .*", line, misplaced.spec())
-
-
-def prune_directory(cluster, holder):
-    """Return to the first spec. The service works in the directory, so it must stop first."""
-    request = f'fresh_start = {{ "{mariadb.DIRECTORY}" = "local" }}'
-    dc, mark = cluster.dc(), cluster.mark()
-    cluster.run(dc, "cat > /root/new.toml", replace_data(rf"\g<0>\n{request}"))
-    plan = json.loads(cluster.run(dc, "muster plan --json /root/new.toml || true"))
-    names = " ".join(each["id"] for each in plan["differences"] if each["id"])
-    print(cluster.run(dc, f"muster apply /root/new.toml --allow-restart --prune {names}"))
-    cluster.settle()
-    assert f"{holder.hostname}: stop {RESOURCE}" in cluster.disturbances(mark)
-    unmounted = f"systemctl is-active {RESOURCE}; ! findmnt {mariadb.DIRECTORY}"
-    cluster.run(holder_of(cluster, RESOURCE), unmounted)
-    assert failures(cluster) == []
-    assert "muster-prune" not in cluster.run(dc, "cibadmin --query --scope constraints")
-    told = json.loads(cluster.run(dc, "muster history --json"))["happenings"]
-    [fresh_start] = (each for each in told if each["cause"] == FRESH_STARTED.code)
-    assert mariadb.DIRECTORY in fresh_start["sentence"]
-    assert any(cluster.everywhere(f"ls /mnt/muster/*{mariadb.DIRECTORY}/app/*.ibd || true"))

@@ -1,15 +1,11 @@
 """What status says about the place where a service writes."""
 
-import time
-
 from observe import status
 
 NOT_ON_STORE, NOT_AS_MOUNTED = "data-not-on-store", "data-not-as-mounted"
 STAYS_BEHIND = "data-stays-behind"
 CODES = {NOT_ON_STORE, NOT_AS_MOUNTED, STAYS_BEHIND, "data-left-behind"}
-UNCONFIRMED = {"data-never-written", "data-not-observed"}
 PATIENCE = 180  # seconds in which a finding must come or go
-WATCH = 120  # seconds without a finding that count as none
 
 
 def findings(cluster, node, codes=CODES):
@@ -40,15 +36,3 @@ def await_no_finding(cluster):
         "no finding about data is left",
         PATIENCE,
     )
-
-
-def watch(cluster, node, work):
-    """Repeat `work`; return each finding that was ever shown, with the seconds until it was."""
-    began, seen = time.monotonic(), {}
-    while time.monotonic() - began < WATCH:
-        work()
-        for finding in findings(cluster, node):
-            key = (finding["code"], finding["what"])
-            seen.setdefault(key, round(time.monotonic() - began))
-        time.sleep(2)
-    return seen

@@ -8,7 +8,5 @@ KILL_DAEMONS = f"kill -KILL {_DAEMONS}"
 RESUME = "pidof pacemakerd | xargs -r kill -CONT"
 # systemd restarts the unit.
 KILL_UNIT = f"kill -KILL $(pidof pacemakerd pacemaker-execd pacemaker-schedulerd) {_DAEMONS}"
-# The supervisor restarts Corosync.
-KILL_COROSYNC = f"kill -KILL $(pidof corosync) {_DAEMONS}"
 # Prints something once a DC waits for a member.
 PENDING = "timeout 10 crm_mon --output-as=xml | grep 'pending=\"true\"' || true"

@@ -68,11 +68,7 @@ OUTSIDE = {
     "vendor": "ExecStart=/usr/local/bin/vendorctl %N {port}\n" + _HALT,
 }
 TRIGGERED = dict.fromkeys(("by-socket", "by-timer", "by-timer-native"), _PLAIN)
-_SERVICES = {
-    **OUTSIDE,
-    **TRIGGERED,
-    "limited": f"{_PLAIN}[Unit]\nStartLimitIntervalSec=1h\nStartLimitBurst=1\n",
-}
+_SERVICES = OUTSIDE | TRIGGERED
 PORTS = {name: port for port, name in enumerate(_SERVICES, 9000)}
 _TIMER = f"[Timer]\nOnCalendar=*:*:0/3\nAccuracySec=1s\n{_WANTED}"
 TRIGGERS = {
@@ -88,7 +84,6 @@ FILES = {
         for name, port in PORTS.items()
     },
     **{f"{UNITS}/{name}": text for name, text in TRIGGERS.items()},
-    f"{UNITS}/limited.service.d/override.conf": "[Service]\nRestart=always\n",
 }
 
 # A failed stop keeps the resource where it is, which takes less time than a fence.

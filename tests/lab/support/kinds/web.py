@@ -29,5 +29,4 @@ group = "{GROUP}"
 
 
 TRIO = Kind("trio", spec())
-TRIO13 = Kind("trio13", spec(), suite="trixie")
 PAIR = Kind("pair", spec(size=2), size=2, suite="trixie")
