@@ -1,11 +1,13 @@
 """What holds back the creation, the copy and the rewind of a database."""
 
+import subprocess
 from dataclasses import dataclass, field, replace
 from functools import partial
 from unittest.mock import MagicMock
 
 import pytest
 
+from guides import read_recipe
 from muster_agent.postgresql import standby
 from muster_agent.postgresql.archive.pgbackrest import ArchiveError, Contents
 from muster_agent.postgresql.directory import storage
@@ -140,6 +142,44 @@ def test_node_that_has_claimed_the_record_creates_the_database_even_if_it_is_not
 def test_administrator_can_start_anew(node, step):
     step(World(record=RECORD, secret={"system_identifier": "7"}, is_forced=True))
     assert system_id(node.data) == str(CREATED)
+
+
+def run_commands(commands, program):
+    """Run a recipe without sudo. Return the words that a stand-in for `program` has got."""
+    script = "\n".join(['sudo() { "$@"; }', f'{program}() {{ echo "$@" >&2; }}', *commands])
+    done = subprocess.run(["sh", "-ec", script], capture_output=True, text=True, check=True)
+    return done.stderr.split()
+
+
+def test_manuals_command_accepts_the_loss_of_data(node, step, monkeypatch):
+    recipe = read_recipe("postgresql", "Accept the loss of data")
+    match run_commands(recipe, "attrd_updater"):
+        case ["--name", name, "--update", value]:
+            view = World(record=RECORD).view()
+            view.members["a"].attributes[name] = value
+        case other:
+            pytest.fail(f"unknown arguments: {other}")
+    monkeypatch.setattr(World, "view", lambda _: view)
+    step(World(record=RECORD))
+    assert system_id(node.data) == str(CREATED)
+
+
+def test_manuals_commands_import_a_database(node, step, database, tmp_path):
+    root = tmp_path / "distribution"
+    source, settings = root / "var/lib/postgresql/15/main", root / "etc/postgresql/15/main"
+    for folder in (source.parent, settings):
+        folder.mkdir(parents=True)
+    database(source, 7)
+    commands = [
+        each.replace(" /", f" {root}/").replace(
+            f"{root}/var/lib/muster-data/db", f"{node.directory}"
+        )
+        for each in read_recipe("postgresql", "Import a database")
+    ]
+    assert run_commands(commands, "pg_ctlcluster") == ["15", "main", "stop"]
+    assert (settings / "start.conf").read_text() == "manual\n"
+    step(world := World({"a": "7", "b": "none", "c": "none"}))
+    assert (world.record.system_id, system_id(node.data)) == ("7", "7")
 
 
 def test_import_waits_for_every_member_that_has_the_database(node, step, database):
