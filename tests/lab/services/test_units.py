@@ -87,6 +87,16 @@ def test_slow_stop_of_outside_work_leaves_one_writer_and_the_kill_is_reported(cl
     cluster.until(is_reported, "status and history have the kill")
 
 
+def test_work_of_a_killed_client_is_stopped_before_the_failover(cluster, outside):
+    names, others = ("scope", "client", "vendor"), {*hosts(cluster, but=outside)}
+    cluster.run(outside, f"echo 8 > {SETTINGS}/flush")
+    with one_writer(cluster.lab, patterns(names)):
+        cluster.run(outside, f"systemctl kill --signal=KILL {' '.join(names)}")
+        cluster.until(lambda: holders_of(cluster, names) <= others, "they have moved")
+    flushed = cluster.run(outside, f"basename -s .flushed {SETTINGS}/*.flushed").split()
+    assert set(flushed) == set(names)
+
+
 def test_socket_and_timer_start_no_second_writer(cluster):
     holder, triggers = holder_of(cluster, "by-socket"), " ".join(TRIGGERS)
     standbys = hosts(cluster, but=holder)
