@@ -137,9 +137,9 @@ stage-node-python: build/venv-node/.ready
 # The tests of `make test` that need no nodes, with RHEL's Python 3.12.
 .PHONY: test-rhel-python
 test-rhel-python: build/venv-rhel/.ready test-deps postgresql-deps
-	$(<D)/$(REPEAT) --dist loadfile --numprocesses 3 $(QUICK) $(FIRST_TESTS)
+	$(<D)/$(REPEAT) $(QUICK) $(FIRST_TESTS)
 
-REPEAT := $(PYTEST:$(VENV)/%=%)
+REPEAT := $(WORKERS:$(VENV)/%=%) 2
 build/venv-node/.ready: INTERPRETER := /usr/bin/python3
 build/venv-rhel/.ready: INTERPRETER := build/rhel-python/bin/python3.12
 build/venv-rhel/.ready: | rhel-python
