@@ -20,13 +20,10 @@ from pathlib import Path
 WITNESS = Path("/var/log/lab")
 """A directory of the host, which no disk fault or power cut touches."""
 LOG, RESET_SOCKET = WITNESS / "watchdog.jsonl", WITNESS / ".reset"
-PAUSES = Path("/run/lab-watchdog-pauses")
-"""If this file exists, the timer stands still while the node is frozen, as a guest's clock may."""
 
 DEFAULT_TIMEOUT = 60  # softdog's
 
 _TICK = 0.25
-_PAUSE = 1.0  # a longer gap between two ticks was a freeze
 
 
 @dataclass(frozen=True)
@@ -64,11 +61,11 @@ class Timer:
         self.left = self.timeout
         return None if was_armed else "armed"
 
-    def elapse(self, seconds: float, *, pauses: bool) -> bool:
+    def elapse(self, seconds: float) -> bool:
         """Let time pass, and return whether the timer has expired."""
         if self.left is None:
             return False
-        self.left -= _TICK if pauses and seconds > _PAUSE else seconds
+        self.left -= seconds
         return self.left <= 0
 
 
@@ -80,7 +77,7 @@ def run(fifo: int, log: Path) -> Event:
         readable, _, _ = select.select([fifo], [], [], wait)
         now = time.monotonic()
         # Before the read: after a thaw, a kernel's timer fires before any process can feed it.
-        if timer.elapse(now - before, pauses=PAUSES.exists()):
+        if timer.elapse(now - before):
             break
         before = now
         if readable:  # never at its end: systemd holds the FIFO open for writing too

@@ -2,8 +2,6 @@
 
 import os
 
-import pytest
-
 from muster_lab import watchdog
 from muster_lab.watchdog import Timer
 
@@ -21,22 +19,21 @@ def test_requests_a_reset_when_feeding_stops(tmp_path):
 def test_any_byte_restarts_the_timeout():
     timer = Timer()
     assert timer.write(b"15\n") == "armed"
-    assert not timer.elapse(14, pauses=False)
+    assert not timer.elapse(14)
     assert timer.write(b"\0") is None
-    assert not timer.elapse(14, pauses=False)
-    assert timer.elapse(1, pauses=False)
+    assert not timer.elapse(14)
+    assert timer.elapse(1)
 
 
 def test_magic_character_disarms_until_the_next_feed():
     timer = Timer()
     timer.write(b"15\n")
     assert timer.write(b"15\nV") == "disarmed"
-    assert not timer.elapse(1000, pauses=False)
+    assert not timer.elapse(1000)
     assert timer.write(b"\0") == "armed"
 
 
-@pytest.mark.parametrize("pauses", [False, True])
-def test_a_freeze_counts_unless_the_clock_pauses(pauses):
+def test_a_freeze_counts():
     timer = Timer()
     timer.write(b"15\n")
-    assert timer.elapse(100, pauses=pauses) is not pauses
+    assert timer.elapse(100)
