@@ -82,6 +82,17 @@ class State:
         """Whether a signal has ended the main process."""
         return self["ExecMainCode"] in {"2", "3"}  # CLD_KILLED, CLD_DUMPED
 
+    @property
+    def has_died(self) -> bool:
+        """Whether a signal, or an error after the start, has ended the main process."""
+        has_erred = self["ExecMainStatus"] not in {"", "0"}
+        return self.has_died_of_signal or (has_erred and self.has_started)
+
+    @property
+    def has_started(self) -> bool:
+        """Whether the unit's last start was completed."""
+        return 0 < self.time("ActiveEnter") >= self.time("InactiveExit")
+
     def __str__(self) -> str:
         return f"{self['ActiveState']} ({self['SubState']}, result {self['Result']})"
 

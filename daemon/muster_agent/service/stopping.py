@@ -91,7 +91,7 @@ class _Stop:
         if not self._unit.name.endswith(".service"):
             return
         has_failed = state["ActiveState"] == "failed"
-        has_started = 0 < before.time("ActiveEnter") >= before.time("InactiveExit")
+        has_started = before.has_started
         was_interrupted = bool(self._killed) or _was_interrupted(state)
         is_cut_short = was_interrupted and has_started
         self._report_other_kills(state, has_started=has_started)
@@ -208,7 +208,7 @@ class _Stop:
             may_remain = bool(self._work.own() or self._suspects(is_cut_short=is_cut_short))
         else:  # it listened on nothing, so it may be the client of a daemon that muster cannot see
             had_ended = self._before.is_stopped or self._before.has_crashed
-            may_remain = self._was_started_here and had_ended and state.has_died_of_signal
+            may_remain = self._was_started_here and had_ended and state.has_died
         if not is_required and not may_remain:
             return False
         has_finished = has_succeeded = False

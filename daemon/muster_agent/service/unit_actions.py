@@ -129,7 +129,7 @@ def _may_have_left_work(state: State, work: Work) -> bool:
     """Return True if only a stop can tell. After "not running", Pacemaker would request none."""
     if state["ActiveState"] != "failed" or not record_path().exists():
         return False
-    if state["ExecStop"] and state.has_died_of_signal and not work.listens:
+    if state["ExecStop"] and state.has_died and not work.listens:
         return True  # it may be a client, and systemd has skipped its ExecStop
     return state["Result"] == "timeout" or bool(work.servers or launchers.used_by(state))
 

@@ -191,6 +191,24 @@ def count_repeated_stops(node):
     return len(repeated)
 
 
+@pytest.mark.parametrize(("result", "status"), [("exit-code", "1"), ("success", "0")])
+def test_unknown_client_that_exits_with_an_error_gets_its_stop_command(node, result, status):
+    """systemd runs ExecStop itself only after a clean exit."""
+    node.set(health="")
+    start_client(node, "vendorctl up", "vendorctl down")
+    node.end(result, ExecMainCode="1", ExecMainStatus=status)
+    expected = (NOT_RUNNING, 0) if result == "success" else (ERR_GENERIC, 1)
+    assert (node.run("probe"), count_repeated_stops(node)) == expected
+
+
+def test_start_that_reports_its_failure_gets_no_stop_command(node):
+    """It may have failed on a lock of another owner, which ExecStop would remove."""
+    node.set(health="")
+    start_client(node, "vendorctl up", "vendorctl down")
+    node.end("exit-code", ExecMainCode="1", ExecMainStatus="1", **NEVER_ACTIVE)
+    assert count_repeated_stops(node) == 0
+
+
 def test_skipped_stop_command_runs_if_systemd_is_still_cleaning_up(node):
     node.set(health="")
     start_client(node, "vendorctl up", "vendorctl down")
