@@ -419,6 +419,11 @@ def test_interrupted_work_is_completed_first(system, kind, tmp_path):
     assert provision(tmp_path, system)[1][0] == f"prepare {kind} {tmp_path}/muster.{kind}"
 
 
+@pytest.mark.parametrize("system", [RHEL9, DEBIAN], ids=["rhel", "debian"])
+def test_logs_are_rotated_from_the_first_boot_on(system, tmp_path):
+    assert "systemctl enable --now logrotate.timer" in provision(tmp_path, system)[1]
+
+
 def test_failed_script_leaves_no_manifest(tmp_path: Path) -> None:
     (tmp_path / "setup").write_text("false\ntrue\n")
     assert provision(tmp_path, DEBIAN, SCRIPT="setup")[0] == 1

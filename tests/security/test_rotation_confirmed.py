@@ -5,6 +5,7 @@ import json
 import os
 from dataclasses import dataclass, field
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from tests.unit.muster.conftest import Musterd, context_in, counted, printed
@@ -14,6 +15,8 @@ from muster.commands import token as command
 from muster.rotation import nodes, steps, stores, tokens
 from muster.rotation.tokens import Tokens
 from muster.spec import spec_file
+from muster_common import process
+from muster_common.process import Result
 from musterd.api.server import PeerListener
 from musterd.security import cluster_token, token_probe
 from played_pacemaker import helper, prints, program
@@ -123,6 +126,36 @@ async def cluster(tmp_path, monkeypatch, open_port):
 async def test_rotation_takes_three_confirmed_steps(cluster):
     assert (await cluster.rotate())[:2] == (0, OUTCOMES)
     assert [cluster.stored, *cluster.has_read.values()] == [AFTER] * 4
+
+
+async def test_rotation_in_secrets_manager_needs_the_right_to_write(cluster, monkeypatch):
+    def aws(words, *, stdin, **_):
+        assert words[:2] + words[3:5] == ("aws", "secretsmanager", "--secret-id", "musterd/db")
+        assert "mst1" not in " ".join(words), "any user can read a command line"
+        if words[2] == "get-secret-value":
+            return Result(words, 0, cluster.stored.text, "")
+        assert (words[2], *words[5:]) == (
+            "put-secret-value",
+            "--secret-string",
+            "file:///dev/stdin",
+        )
+        if not is_administrator:
+            return Result(words, 254, "", "AccessDeniedException")
+        asyncio.run_coroutine_threadsafe(cluster.store(tokens.parse(stdin)), loop).result()
+        return Result(words, 0, "{}", "")
+
+    loop, is_administrator = asyncio.get_running_loop(), False
+    (cluster.folder / "muster.toml").write_text('[cluster]\nname = "db"\n')
+    monkeypatch.setattr(stores, "process", Mock(wraps=process, run=aws))
+    code, reached, text = await cluster.rotate()
+    assert (code, reached, cluster.stored) == (1, [], BEFORE)
+    assert "administrator's" in text
+
+    is_administrator = True
+    assert (await cluster.rotate())[:2] == (0, OUTCOMES)
+    [new] = cluster.stored.trust
+    assert new not in {OLD, NEW}
+    assert [*cluster.has_read.values()] == [Tokens(new, (new,))] * 3
 
 
 @pytest.mark.parametrize(

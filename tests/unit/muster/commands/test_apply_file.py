@@ -107,6 +107,14 @@ def test_only_the_dc_applies(member, monkeypatch):
     assert (member.muster("apply")[0], member.is_unchanged) == (1, True)
 
 
+def test_file_is_not_distributed_during_a_drill(member):
+    """The refusal of musterd would come only after every node has got the file."""
+    member.musterd.status["activities"] = [{"kind": "drill", "node": "db2"}]
+    assert (member.muster("apply")[0], member.is_unchanged) == (1, True)
+    member.musterd.status["activities"] = []
+    assert member.muster("apply")[0] == 0
+
+
 def test_file_is_taken_back_if_another_member_refuses_it(member, monkeypatch):
     def refuse(*_):
         raise SpecConflictError("differs")

@@ -95,6 +95,13 @@ def test_a_restart_is_not_begun_unasked(musterd: Musterd, context: Context) -> N
     assert not any(asked.startswith("POST") for asked in musterd.asked)
 
 
+def test_consent_to_a_restart_reaches_musterd(musterd, context):
+    musterd.raw["/v1/plan"] = told(STOP, differences=(CHANGE,))
+    musterd.raw["/v1/apply"] = counted({**OPERATION, "state": "done"}, "202 Accepted")
+    assert cli.main(["apply", "--allow-restart"], context) == 0
+    assert f"POST /v1/apply?plan={NAME}&restart=1 HTTP/1.1" in musterd.asked
+
+
 def test_only_root_applies(
     musterd: Musterd, context: Context, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -11,6 +11,7 @@ from tests.unit.muster.pictures import PICTURES
 from muster.display import status_view
 from muster.display.layout import Screen
 from muster_api.json_fields import Document
+from muster_api.models import ActivityStatus
 
 IN_A_TERMINAL = [name for name, (_, width, _) in PICTURES.items() if width]
 
@@ -61,6 +62,13 @@ def test_a_node_on_standby_and_a_disabled_resource_are_shown_as_such() -> None:
     drawn = "\n".join(status_view.status(document, Screen(NOW, width=120)))
     for words in ("online, standby", "Promoted, unmanaged", "Stopped, disabled"):
         assert words in drawn
+
+
+def test_planned_work_is_shown():
+    drill = ActivityStatus("drill", "db2", "a drill is running on db2")
+    document = pictures.wire(replace(formed(), activities=(drill,)))
+    [line] = [each for each in status_view.status(document, Screen(NOW)) if drill.what in each]
+    assert line.startswith("Under way")
 
 
 def test_member_lost_just_before_formed_is_offline() -> None:

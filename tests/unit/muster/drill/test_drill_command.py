@@ -13,10 +13,11 @@ from html.parser import HTMLParser
 import pytest
 from tests.unit.muster.conftest import context_in
 
+import disturbed
 from muster.cli import interrupts
 from muster.cli import main as cli
 from muster.cluster import drill_marks
-from muster.drill import files, page, poller
+from muster.drill import files, on_node, page, poller
 from muster.drill.console import Console
 from muster.drill.services import Probe
 from muster.errors import ClientError
@@ -68,6 +69,24 @@ def test_claim_of_another_node_counts_until_it_expires(attrd):
     attrd["muster-drill"]["b"] = f"{time.time() - 1:.0f}:ab"
     with drill_marks.claimed("a"):
         assert list(drill_marks.running()) == ["a"]
+
+
+def test_drill_is_marked_until_it_ends_and_hears_a_stop(attrd, tmp_path, monkeypatch):
+    def survey(*_):
+        assert float(attrd["muster-under-way-drill"]["a"]) > time.time()
+        on_node.stop(Console(context, as_json=False))
+        assert console.stop.wait(30)
+        raise ClientError("the drill ends here")
+
+    context = context_in(tmp_path)
+    console = Console(context, as_json=False)
+    monkeypatch.setattr(live.Tools, "status", lambda _: disturbed.status(None))
+    monkeypatch.setattr(on_node.names, "node", lambda _: "a")
+    monkeypatch.setattr(on_node.live, "survey", survey)
+    monkeypatch.setattr(on_node, "_WATCH", 0.01)
+    with pytest.raises(ClientError, check=lambda error: error.what == "the drill ends here"):
+        on_node.run(context, console, None, 60, "", pytest.fail)
+    assert (attrd["muster-under-way-drill"], drill_marks.running()) == ({"a": ""}, {})
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])

@@ -2,6 +2,7 @@
 
 import io
 import json
+import re
 from contextlib import nullcontext
 from types import SimpleNamespace
 from xml.etree import ElementTree
@@ -96,6 +97,16 @@ def test_nothing_is_restored_without_consent_or_the_wanted_point(db, data, line)
 def test_restore_beside_leaves_the_service_alone(db, data):
     assert data("restore", "--beside", "--yes").code == 0
     assert (db.rows, db.record, db.beside.server.is_running) == ("present", RECORD, True)
+
+
+def test_copy_beside_listens_where_the_output_says_and_cannot_write_to_live_data(db, data):
+    output = data("restore", "--beside", "--yes").output
+    [port] = re.findall(r"--target i-1 .* portNumber=(\d+),", output)
+    [command] = db.find(f"--port={port}")
+    words = command.split()
+    assert {"--listen_addresses=127.0.0.1", "--property=ProtectSystem=strict"} <= {*words}
+    writable = [each for each in words if "ReadWritePaths" in each]
+    assert writable == [f'--property=ReadWritePaths="{db.beside.server.data}"']
 
 
 @pytest.mark.parametrize(("verb", "timeline"), [("undo", 2), ("restore", 1)])

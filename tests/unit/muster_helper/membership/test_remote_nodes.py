@@ -174,6 +174,23 @@ def test_running_remote_node_leaves_only_with_roots_mark(conductor: FakeMember) 
     assert THIRD.name not in conductor.live  # nor is its standby kept for the next of this name
 
 
+def test_leaving_remote_node_is_disconnected_and_cleaned_up_before_it_is_purged(conductor):
+    """Pacemaker fences a remote node that is purged while members still hold its state."""
+    perform(conductor, Verb.ADD_REMOTE)
+    conductor.mark(THIRD.name)
+    conductor.calls.clear()
+    perform(conductor, Verb.REMOVE_REMOTE)
+    steps = [
+        ("crm_resource", "--resource"),
+        ("crm_resource", "--wait"),
+        ("cibadmin", "--delete"),
+        ("crm_resource", "--wait"),
+        ("crm_node", "--force"),
+    ]
+    assert [call[:2] for call in conductor.calls if call[:2] in steps][-len(steps) :] == steps
+    assert not conductor.ran("stonith_admin")
+
+
 def test_leftovers_of_an_interrupted_removal_are_deleted(conductor: FakeMember) -> None:
     perform(conductor, Verb.ADD_REMOTE)
     conductor.mark(THIRD.name)

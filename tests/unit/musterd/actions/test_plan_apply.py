@@ -9,6 +9,7 @@ from typing import cast
 import pytest
 from tests.unit.musterd.engine.test_durable_record import member
 from tests.unit.musterd.lifecycle.registers import A, B, C, cluster
+from tests.unit.musterd.operations import members
 
 from muster_common.errors import MusterError
 from muster_common.messages.cluster.running import CLUSTER_NAME_CHANGED, NO_CLUSTER_TO_COMPARE
@@ -19,7 +20,9 @@ from muster_spec.spec.loader import Settings, load
 from muster_spec.spec.schema import Tags
 from musterd.actions import plan_apply
 from musterd.actions.tools import Tools
+from musterd.adapters.node.clock import SystemRandom
 from musterd.interfaces.ports import Ports
+from musterd.operations.requests import Requests
 from musterd.state.node_state import ApplyRequest, NodeState
 
 NOWHERE = Path("/nonexistent")
@@ -120,6 +123,17 @@ async def test_exactly_the_named_plan_is_applied(tmp_path: Path) -> None:
     after = done.reduce(state, 0.0)
     assert after.apply_request is not None
     assert (after.apply_request.state, after.applied) == ("done", now.keys)
+
+
+@pytest.mark.parametrize("restart", [False, True])
+async def test_helper_may_restart_the_cluster_only_if_the_caller_consents(tmp_path, restart):
+    settings, helper = written(tmp_path), Asked()
+    _, request = Requests(SystemRandom(), str).apply(
+        members.formed(), "anna", PLAN, restart=restart
+    )
+    state = replace(formed(settings), apply_request=request)
+    await plan_apply.APPLY.run(tools(helper, settings), state, "", lambda _: None)
+    assert helper.params[0].restart is restart
 
 
 async def test_change_that_the_cluster_does_not_follow_is_not_reported_as_applied(tmp_path):
