@@ -23,6 +23,7 @@ from muster_common.pacemaker.attributes import SETTINGS_STAGE
 from muster_sim.postgresql import faults
 from muster_sim.postgresql.database import RUN, SIZE, name_history
 from muster_sim.postgresql.node import patched
+from muster_sim.postgresql.scene import Scene
 from muster_sim.postgresql.scripts import (
     change_record,
     change_view,
@@ -314,6 +315,26 @@ def test_primary_that_restarts_in_place_shuts_down_cleanly_and_keeps_its_voters(
     change_settings(scene, settings=(("max_connections", "50"),))
     assert restarts(scene, "a")
     assert scene.world.find_primary().voters == scene.record.voters.setting
+
+
+def test_raised_limit_costs_one_switchover_and_a_lowered_one_none():
+    def roll_out(scene, limit):
+        def is_in_force():
+            limits = [each.settings["max_connections"] for each in scene.world.list_servers()]
+            return limits == [limit] * 3
+
+        scene.world.settings = (("max_connections", limit),)
+        scene.wait(is_in_force)
+        scene.life.await_health()
+        scene.kernel.sleep(60)
+        return scene.record.primary, scene.world.counts["promotions"]
+
+    def script(scene):
+        successor, promotions = roll_out(scene, "200")
+        assert (successor != "a", promotions) == (True, 1)
+        assert roll_out(scene, "50") == (successor, 1)
+
+    Scene().play(script)
 
 
 @halted

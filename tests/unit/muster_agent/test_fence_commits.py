@@ -1,17 +1,22 @@
 """fence_muster ends early only if the whole ring confirms, and EC2 is still asked afterwards."""
 
 import asyncio
+import sys
 import threading
 import time
 from dataclasses import replace
+from datetime import timedelta
+from types import SimpleNamespace
 from xml.etree.ElementTree import XML, tostring
 
 import pytest
 from tests.unit.muster_spec.tables.test_commit_fence import build, spec
 
 from agent_node import lenient_timeouts
+from fake_ec2.model import State
 from muster_agent import cluster
 from muster_agent.ec2 import Ec2
+from muster_agent.fence import __main__ as fence
 from muster_agent.fence import commits, late_stop
 from muster_agent.fence.power import Instances
 from muster_common import fence_options
@@ -126,3 +131,42 @@ async def test_late_stop_spares_a_node_that_may_be_back(pair, members, ring, age
 
     members.ring = ring
     assert (await asyncio.to_thread(request), len(pair.stops())) == (ring.quorate, stops)
+
+
+async def fence_without_ec2(pair, members, monkeypatch):
+    """Run fence_muster until the members have confirmed; return the arguments of its late stop."""
+    ran = []
+
+    def run(argv, **_):
+        ran.append(argv)
+        return members(argv)
+
+    with monkeypatch.context() as patch:
+        patch.setattr("muster_common.host.runner.HardenedRunner", lambda: run)
+        patch.setattr("muster_common.host.channel.Channel", lambda _: members)
+        patch.setattr(fence, "_may_fence_commits", lambda _: True)
+        patch.setattr(fence, "_perform", lambda _: fail())
+        patch.setattr(fence, "os", SimpleNamespace(_exit=lambda _: None))
+        await pair.run("off", nodename="c")
+    program = "/usr/libexec/muster/muster-late-stop"
+    [unit] = (each for each in ran if program in each)
+    return unit[unit.index(program) :]
+
+
+async def test_stop_is_repeated_after_the_fence_until_ec2_is_back(pair, members, monkeypatch):
+    def pause(_):
+        states.append(pair.peer.state)
+        assert len(states) <= 2, "it does not end"
+        if len(states) == 2:
+            pair.region.faults.clear()
+
+    states = []
+    pair.peer.launch_time -= timedelta(hours=1)
+    monkeypatch.setattr(sys, "argv", await fence_without_ec2(pair, members, monkeypatch))
+    monkeypatch.setattr(late_stop, "time", SimpleNamespace(monotonic=time.monotonic, sleep=pause))
+    pair.fault(action="DescribeInstances", code="UnauthorizedOperation", status=403)
+    with lenient_timeouts(pair.region):
+        await asyncio.to_thread(late_stop.main)
+    await pair.region.settled(pair.peer.instance_id)
+    assert (states, pair.peer.state) == ([State.RUNNING] * 2, State.STOPPED)
+    assert pair.stops() == [("ok", True)]

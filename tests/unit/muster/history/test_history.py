@@ -11,11 +11,14 @@ from tests.unit.muster.conftest import NOW, Musterd, context_in, printed
 from tests.unit.muster.nights import PERSON, VIP, A, B, C, event, failover
 from tests.unit.muster.pictures import GOLDEN
 
+from data_cibs import STORE, create_cib, write_entry
 from muster.cli import main as cli
 from muster.cli.context import Context
 from muster.cli.times import parse_since
 from muster.history.incidents import Event, Fence, incidents
 from muster.history.text import sentence
+from muster_common.messages.stores.data import FRESH_STARTED
+from muster_common.records.data_ledger import LedgerEntry
 
 
 def test_failover_is_one_entry_with_its_parts() -> None:
@@ -131,6 +134,18 @@ def test_the_verb_reads_the_journal_and_pacemaker(
         ("failover", C, "2026-01-01T00:05:00"),
     ]
     assert "_SYSTEMD_UNIT=musterd.service" in asked[0]
+
+
+def test_the_verb_shows_a_fresh_start_that_the_cib_remembers(tmp_path, monkeypatch):
+    cib, used = create_cib(), LedgerEntry("/db", STORE, "/db", ("db",), ("db.service",), ("0bad",))
+    write_entry(cib, used.give_up("local", NOW))
+    machine(monkeypatch, failover())
+    monkeypatch.setattr("muster.history.sources.query_cib", lambda: cib)
+    context = context_in(tmp_path)
+    assert cli.main(["history", "--json"], context) == 0
+    told = json.loads(printed(context.out))["happenings"]
+    [fresh_start] = (each for each in told if each["cause"] == FRESH_STARTED.code)
+    assert "/db" in fresh_start["sentence"]
 
 
 def test_since_keeps_entries_that_ended_later(

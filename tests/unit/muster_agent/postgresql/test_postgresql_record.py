@@ -11,6 +11,7 @@ from muster_agent.postgresql import pacemaker
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rules import Record
 from muster_common.host.runner import RunResult
+from muster_common.pacemaker.attributes import OPTIONS_READ, SETTINGS_STAGE
 
 FIRST, SECOND, THIRD = (Record("7", each, "a") for each in ("aa", "bb", "cc"))
 AGENT = pacemaker.Pacemaker("db", "a")
@@ -178,3 +179,12 @@ def test_pending_start_is_not_awaited_if_it_can_expire(monkeypatch, timeout, is_
     options = f"""<rsc_defaults><meta_attributes><nvpair name="failure-timeout" value="{timeout}"/>
     </meta_attributes></rsc_defaults>"""
     assert read_lost(monkeypatch, pending("start"), options=options).is_expected == is_awaited
+
+
+@pytest.mark.parametrize(("name", "is_private"), [(OPTIONS_READ, True), (SETTINGS_STAGE, False)])
+def test_digest_of_the_options_stays_out_of_the_cib(monkeypatch, name, is_private):
+    """A change of the CIB would abort the transition of a reload."""
+    ran = []
+    monkeypatch.setattr(pacemaker, "TOOLS", SimpleNamespace(run=ran.append))
+    AGENT.publish(name, "f1")
+    assert ["--private" in each for each in ran] == [is_private]

@@ -164,6 +164,12 @@ def test_manuals_command_accepts_the_loss_of_data(node, step, monkeypatch):
     assert system_id(node.data) == str(CREATED)
 
 
+def test_status_advises_the_manuals_command_to_accept_the_loss():
+    [command] = read_recipe("postgresql", "Accept the loss of data")
+    problem = messages.MAY_BE_BEHIND(resource="db", node="a", detail="b")
+    assert f"`{command}`" in problem.fix
+
+
 def test_manuals_commands_import_a_database(node, step, database, tmp_path):
     root = tmp_path / "distribution"
     source, settings = root / "var/lib/postgresql/15/main", root / "etc/postgresql/15/main"

@@ -22,7 +22,8 @@ from muster_helper.cluster import pcs_tokens
 from muster_helper.maintenance import take_spec
 from muster_helper.maintenance.take_spec import take
 from muster_helper.membership.join_token import worded
-from muster_spec.protocol.helper_protocol import TakeSpecParams
+from muster_helper.survey import survey
+from muster_spec.protocol.helper_protocol import SurveyParams, TakeSpecParams
 from refused import failed, refused
 
 NEW = b'[cluster]\nname = "web"\nsize = 2\n# edited\n'
@@ -86,6 +87,26 @@ def test_a_node_takes_the_file_once_every_member_can(node: Telling) -> None:
     assert node.held == {OTHER: seen, OWN: digest(NEW)}
     assert take(node.host(), ASKED).changed == ()
     assert before != NEW
+
+
+@pytest.mark.system
+def test_pushed_file_returns_after_cloud_init_has_written_the_first_again(node):
+    def is_reported():
+        return survey(node.host(), SurveyParams(IDENTITY)).spec_rewritten
+
+    first = node.paths.spec.read_bytes()
+    node.held[OTHER] = offer(node)
+    before = node.live
+    take(node.host(), ASKED)
+    node.live = before.replace(OFFER, "withdrawn")
+    assert not is_reported()
+
+    node.paths.below("/run/cloud-init").mkdir(parents=True)
+    node.paths.below("/run/cloud-init/enabled").touch()
+    node.paths.spec.write_bytes(first)
+    assert is_reported()
+    assert take(node.host(), ASKED).changed
+    assert (node.paths.spec.read_bytes(), is_reported()) == (NEW, False)
 
 
 def test_silent_member_blocks_the_push_for_all(node: Telling) -> None:

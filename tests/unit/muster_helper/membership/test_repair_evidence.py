@@ -5,14 +5,17 @@ import re
 from dataclasses import replace
 
 import pytest
-from tests.unit.muster_helper.membership.test_repair import OWN, STOPPED, TERMINATED
+from tests.unit.muster_helper.membership.test_repair import IMPAIRED, OWN, STOPPED, TERMINATED
 from tests.unit.muster_helper.membership.test_repair import survivor as survivor
 
 from formed import OTHER
+from guides import fill, read_recipe
 from muster_common.host.runner import RunResult
 from muster_common.messages.cluster import repairs as messages
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.membership import repair, repair_facts
+from muster_helper.repair.facts import Facts
+from muster_helper.repair.hung import IMPAIRED_FOR
 
 
 def edit_status(survivor, old, new):
@@ -142,3 +145,33 @@ def test_quorum_with_a_former_third_member_is_not_running_alone(survivor):
     path.write_text(json.dumps(note))
     survivor.loses_quorum(reboots=True)
     assert_waits(survivor, messages.PEER_AWAITED)
+
+
+@pytest.mark.parametrize("is_pair", [True, False])
+def test_lagging_survivor_is_told_the_manuals_commands(survivor, monkeypatch, is_pair):
+    unblock, *steps = read_recipe("recovery", "Force quorum")
+    monkeypatch.setattr(Facts, "is_half_of_pair", is_pair)
+    survivor.has_database(promoted=OTHER.name, operation="start")
+    survivor.look()
+    survivor.loses_quorum(reboots=False)
+    survivor.peer = TERMINATED
+    assert_waits(survivor, messages.REPLICA_MAY_BE_BEHIND)
+    commands = [unblock] if is_pair else [fill(each, NODE=OTHER.name) for each in steps]
+    assert f"`{'; '.join(commands)}`" in survivor.look().waiting.fix
+
+
+def test_wait_for_a_hung_majority_says_why_and_advises_no_termination(survivor, monkeypatch):
+    monkeypatch.setattr(Facts, "is_half_of_pair", False)
+    survivor.check = None  # EC2 denies the read
+    waiting = survivor.waits_for_hung_peer().waiting
+    assert waiting.code == messages.MAJORITY_AWAITED.code
+    assert "status check unknown: denied" in waiting.why
+    assert "aws ec2 stop-instances" in waiting.fix
+    assert "terminate-instances" not in waiting.fix
+
+    survivor.check = IMPAIRED
+    assert_waits(survivor, messages.HUNG_AWAITED)
+    survivor.now += IMPAIRED_FOR - 1
+    assert_waits(survivor, messages.HUNG_AWAITED)
+    survivor.now += 1
+    assert survivor.look().repair.code == messages.HUNG_RESTARTED.code

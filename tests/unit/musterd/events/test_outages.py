@@ -6,6 +6,8 @@ from datetime import UTC, datetime
 import pytest
 from tests.unit.musterd.events.test_cluster_events import VIP, with_address
 
+from muster_common.messages.cluster.health import STACK_RESTARTED
+from muster_common.messages.cluster.retries import RESOURCE_RETRIED
 from muster_common.model.cluster import ClusterState, PastFence, Start
 from muster_common.model.placement import ClusterNode, ClusterResource, NodeCondition, ResourceState
 from muster_common.model.reports.supervision import Departure, Fault, Remedy, Repair, Supervision
@@ -81,6 +83,20 @@ def test_a_node_that_had_no_view_during_the_crash_knows_the_outage():
 def test_a_fence_takes_from_the_loss_in_corosync_to_pacemakers_record():
     [found] = told("fenced", (9.5, UNCLEAN, LEFT), (10, moved(), LEFT))
     assert found["seconds"] == "2.9"
+
+
+@pytest.mark.parametrize(
+    ("fault", "remedy", "message"),
+    [
+        (Fault.PACEMAKER_HUNG, Remedy.KILL, STACK_RESTARTED),
+        (Fault.RESOURCE_FAILED, Remedy.RETRY, RESOURCE_RETRIED),
+    ],
+)
+def test_a_repair_of_the_supervisor_has_the_code_of_its_remedy(fault, remedy, message):
+    report = Supervision(repairs=(Repair(WALL, fault, remedy, ("part",)),))
+    before = ClusterSeen(BEFORE, frozenset()).reduce(with_address(), NOW)
+    after = ClusterSeen(BEFORE, frozenset(), report).reduce(before, NOW + 1)
+    assert [each.problem.code for each in derive_events(before, after, WALL)] == [message.code]
 
 
 def test_a_repair_of_the_supervisor_is_one_event():

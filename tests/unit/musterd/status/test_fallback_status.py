@@ -15,7 +15,7 @@ from muster_monitor import notices
 from muster_spec.spec.sections.fencing import Fallback, Fencing
 from musterd.events.cluster_events import derive_events
 from musterd.events.peers import ClusterSeen
-from musterd.status.problems import absence
+from musterd.status.problems import absence, findings
 from musterd.status.public_status import status_of
 from musterd.status.subjects import fallback
 from samples import MEMBERS, NAMES, cluster, decision, founder, instances, wanting
@@ -101,6 +101,7 @@ def test_unarmed_members_are_listed_with_their_reason():
     state = member(shown)
     first, second = fallback.findings(state, shown)
     assert (first.params, second.params["nodes"]) == ({"nodes": NAMES[1], "why": "busy"}, NAMES[2])
+    assert [each.code for each in findings(state, AT)].count(messages.MEMBERS_UNARMED.code) == 2
     assert not list(fallback.findings(state, replace(shown, maintained=True)))
     status = status_of(state, AT)
     assert [node.armed for node in status.nodes[:3]] == [True, False, False]
