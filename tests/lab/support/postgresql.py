@@ -14,7 +14,7 @@ from muster_common.pacemaker import crm_mon
 from muster_lab.client import Lab
 from muster_lab.image import Image
 from muster_lab.views import Node
-from observe import PATIENCE, ids, spec_as_user_data, tags, wait_for, wait_until
+from observe import PATIENCE, ids, own_lab, spec_as_user_data, tags, wait_for, wait_until
 
 PACKAGES = ("postgresql", "pgbackrest", "xfsprogs")
 CLUSTER, RESOURCE = "postgres", "db"
@@ -203,3 +203,15 @@ def journal(db: Database, node: Node, since: float) -> str:
 def block_stream(db: Database, standby: Node, source: Node) -> None:
     """Drop what one server sends to a standby."""
     sh(db, standby, f"{BLOCK_REPLICATION} -s {source.address}")
+
+
+@contextmanager
+def database(name: str, text: str = "", *, count: int = 3) -> Iterator[Database]:
+    """Yield a healthy cluster in a lab of its own; with a `count` of 0, the test launches it."""
+    with own_lab(name, extra=PACKAGES) as lab:
+        made = Database(lab, None, text or spec())
+        if count:
+            made.launch(count)
+            lab.wait_boot()
+            made.healthy()
+        yield made
