@@ -193,7 +193,7 @@ def count_repeated_stops(node):
 
 @pytest.mark.parametrize(("result", "status"), [("exit-code", "1"), ("success", "0")])
 def test_unknown_client_that_exits_with_an_error_gets_its_stop_command(node, result, status):
-    """systemd runs ExecStop itself only after a clean exit."""
+    """Only after a clean exit does systemd run ExecStop itself."""
     node.set(health="")
     start_client(node, "vendorctl up", "vendorctl down")
     node.end(result, ExecMainCode="1", ExecMainStatus=status)
