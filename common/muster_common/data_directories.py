@@ -28,7 +28,9 @@ _SYSTEM = (
 def overlap(one: str, other: str) -> bool:
     """Return True if two paths are the same, or one is below the other."""
     first, second = PurePosixPath(one), PurePosixPath(other)
-    return first.is_relative_to(second) or second.is_relative_to(first)
+    # This runs for each pair of a spec's directories, and `is_relative_to` is slow since 3.12.
+    pairs = zip(first.parts, second.parts, strict=False)
+    return first.root == second.root and all(mine == theirs for mine, theirs in pairs)
 
 
 def belongs_to_node(directory: str) -> bool:
