@@ -28,7 +28,8 @@ def name_of(line):
 
 def is_named(line, text):
     """Return True if the text has the line's name as a whole word."""
-    return re.search(rf"(?<![\w-]){re.escape(name_of(line))}(?![\w-])", text) is not None
+    name = name_of(line)
+    return name in text and bool(re.search(rf"(?<![\w-]){re.escape(name)}(?![\w-])", text))
 
 
 def select_documented(lines, manual):
