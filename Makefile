@@ -66,21 +66,21 @@ SPREAD := $(PYTEST) --dist worksteal --numprocesses 2
 QUICK := -m 'not lab and not long and not slow'
 
 # What `make test` runs; .ci/run adds all other tests that are not long.
-FIRST_TESTS := $(wildcard tests/test_*.py) tests/unit tests/postgresql tests/api tests/aws tests/docs tests/recorded tests/released
-FIRST_SEEDS := tests/sim/test_seeds.py tests/sim/test_life.py $(wildcard tests/sim/test_postgresql_*.py)
+FIRST_TESTS := $(wildcard tests/test_*.py) tests/unit tests/api tests/aws tests/docs tests/recorded tests/released
+FIRST_SEEDS := tests/sim/test_life.py $(wildcard tests/sim/test_postgresql_*.py)
 FIRST_STEPS := $(addprefix tests/lab/life/,test_1_founding.py test_3_failures.py)
 # The later steps need the history of the failures, but not these.
 NOT_REPEATED := $(addprefix tests/lab/life/,test_1_founding.py test_3_failures.py::test_an_outage_of_the_api)
 
 # The checks, the unit tests, a few seeds, and one real cluster with a power cut. Two steps, whose
 # jobs keep both processors busy. The lab's nodes often wait, but their bursts can starve a test that
-# uses real time; only the simulation, in virtual time, runs beside them.
+# uses real time; only mypy and the simulation, in virtual time, run beside them.
 .PHONY: test
 test: venv test-deps postgresql-deps deb
 	+@failed=0; \
 	$(IN_PARALLEL) lint $(OR_FAIL); \
-	$(IN_PARALLEL) stage-unit scan types stage-image $(OR_FAIL); \
-	$(IN_PARALLEL) stage-cluster stage-seeds $(OR_FAIL); \
+	$(IN_PARALLEL) stage-unit scan stage-image $(OR_FAIL); \
+	$(IN_PARALLEL) stage-cluster types stage-seeds $(OR_FAIL); \
 	exit $$failed
 
 # The checks and all quick tests that need neither root nor apt.
@@ -130,14 +130,10 @@ stage-lab:
 stage-life:
 	$(PYTEST) --exitfirst tests/lab/life $(NOT_REPEATED:%=--deselect %)
 
-.PHONY: stage-node-python
-stage-node-python: build/venv-node/.ready
-	$(<D)/$(REPEAT) $(QUICK) tests/unit tests/api
-
-# The tests of `make test` that need no nodes, with RHEL's Python 3.12.
+# The quick tests of the product, with RHEL's Python 3.12.
 .PHONY: test-rhel-python
 test-rhel-python: build/venv-rhel/.ready test-deps postgresql-deps
-	$(<D)/$(REPEAT) $(QUICK) $(FIRST_TESTS)
+	$(<D)/$(REPEAT) $(QUICK) $(FIRST_TESTS) tests/postgresql
 
 REPEAT := $(WORKERS:$(VENV)/%=%) 2
 build/venv-node/.ready: INTERPRETER := /usr/bin/python3
@@ -151,7 +147,10 @@ build/venv-%/.ready: pyproject.toml
 	touch $@
 
 # The further stages of `make release-check`. The nodes run by themselves, in two labs.
-.PHONY: stage-long stage-long-labs
+.PHONY: stage-node-python stage-long stage-long-labs
+stage-node-python: build/venv-node/.ready
+	$(<D)/$(REPEAT) $(QUICK) tests/unit tests/api
+
 LONG := --verbose --tb short --durations 0 --durations-min 20
 stage-long:
 	$(WORKERS) 3 $(LONG) -m 'long and (no_nodes or not lab)'
