@@ -286,3 +286,14 @@ def test_node_reports_on_its_console(tmp_path, founder, own, broken, reports):
     assert all(with_profile.LINE.fullmatch(line) for line in lines)
     if "fence-test ok" in reports:
         assert "fence-test c" in (tmp_path / "ran").read_text()
+
+
+def test_script_finds_its_code_in_a_checkout(tmp_path):
+    """`pip install .` leaves out tools/ and packaging/."""
+    script = source_tree.ROOT / "packaging/aws/rehearsal/rehearse.py"
+    environment = {"PYTHONPATH": source_tree.PYTHONPATH}
+    done = subprocess.run(
+        [sys.executable, script, "--help"], cwd=tmp_path, env=environment, capture_output=True
+    )
+    assert (done.returncode, done.stderr) == (0, b"")
+    assert b"--remove" in done.stdout

@@ -4,7 +4,8 @@ import sys
 from pathlib import Path
 
 if __name__ == "__main__":
-    sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "tools"))
+    checkout = Path(__file__).resolve().parents[3]
+    sys.path[:0] = [str(checkout / folder) for folder in ("tools", "packaging")]
     from muster_rehearsal.main import main
 
     sys.exit(main())
