@@ -48,7 +48,9 @@ def test_election_asks_the_standby_that_has_not_yet_announced_a_promotion(scene,
     scene.cluster.cib.transient["c"] = before.transient["c"]
     if is_reachable:
         scene.world.cut.clear()
+    told = scene.world.transcript = []
     assert scene.act("a", "promote") == ocf.ERR_GENERIC
+    assert any("c may have a newer record" in line for line in told)  # before it writes one
     scene["c"].pacemaker.read()
     assert scene.record.primary == "b"
 
