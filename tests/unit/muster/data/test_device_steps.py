@@ -143,7 +143,7 @@ def test_examination_sees_what_another_node_has_written(member, volume):
         device.read()
         with volume.image.open("r+b") as elsewhere:
             elsewhere.write(bytes(4096))
-        with pytest.raises(FailedError):
+        with pytest.raises(FailedError, match="no file system that muster mounts"):
             member.step("examine", volume=NEW)
 
 

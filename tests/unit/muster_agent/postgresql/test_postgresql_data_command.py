@@ -120,7 +120,8 @@ def test_only_undo_takes_what_the_last_restore_has_replaced(db, data, verb, time
 
 def test_failed_switch_fails_the_command(db, data):
     db.fail("<commit>")
-    assert data("restore", "--yes").code != 0
+    ran = data("restore", "--yes")
+    assert (ran.code, "the restore of db has not completed" in ran.errors) == (1, True)
     assert db.rows == "present"
 
 
