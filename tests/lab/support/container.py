@@ -1,6 +1,6 @@
 """A web server in a podman container, with the unit that podman generates."""
 
-UNIT, URL = "container-site", "http://localhost:8080/"
+UNIT, URL = "container-site", "http://localhost:8081/"
 PROCESSES = {UNIT: "/busybox (sh|httpd) "}
 PACKAGES = ("busybox-static", "podman")
 RESOURCE = f"""[[resource]]
@@ -32,7 +32,7 @@ ExecStartPost=/usr/local/bin/container-scope site
     # It forks only once it is in its scope, and needs three seconds to stop.
     "/root/image/serve": """trap '/busybox sleep 3; exit 0' TERM
 until /busybox grep -q libpod /proc/1/cgroup; do /busybox sleep 0.1; done
-/busybox httpd -f -p 8080 -h / &
+/busybox httpd -f -p 8081 -h / &
 wait $!
 """,
 }
