@@ -9,6 +9,7 @@ import signal
 import struct
 import subprocess
 import sys
+from configparser import ConfigParser
 from dataclasses import replace
 from itertools import count
 from pathlib import Path
@@ -47,10 +48,10 @@ def write_database(data, rows):
     set_control(data, {f"{x.label} setting": x.default for x in configuration.LIMITS.values()})
 
 
-def write_segment(path, number, time):
+def write_segment(path, number, time, magic=0xD110):
     """Write WAL with a commit at offset 40, and a switch to the next segment."""
     with path.open("wb") as file:
-        file.write(struct.pack("=8xQ20xI", number * SIZE, 8192))
+        file.write(struct.pack("=H6xQ20xI", magic, number * SIZE, 8192))
         since_2000 = round(time * 1e6) - 946_684_800_000_000
         previous = (number - 1) * SIZE + 80
         file.write(struct.pack("=IIQBB6xBBq6x", 34, 9, previous, 0, 1, 255, 8, since_2000))
@@ -355,8 +356,18 @@ class PlayedDatabase:
     def _run_pgbackrest(self, words):
         if words[3] == "restore":
             options = parse_options(words)
+            self._refuse_bad_pages(options)
             write_database(Path(options["pg1-path"]), options["set"])
         return self.repository.run(words, None)
+
+    def _refuse_bad_pages(self, options):
+        """As pgBackRest does since 2.60."""
+        config = ConfigParser(interpolation=None)
+        config.read(options["config"])
+        is_strict = config.get("global:restore", "checksum-page-error", fallback="y") == "y"
+        [backup] = (each for each in self.repository.backups if each["label"] == options["set"])
+        if is_strict and backup.get("error"):
+            raise StepError("ERROR: [026]: invalid page checksum found in file base/1/9")
 
     def _download(self, real, archive, segment, target):
         if target.is_relative_to(self.data):

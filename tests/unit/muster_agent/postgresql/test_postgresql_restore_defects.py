@@ -82,6 +82,14 @@ def test_standbys_may_copy_bad_pages_only_after_consent(db):
     assert (db.incoming.server.data / f"muster-damage-accepted-{generation}").exists()
 
 
+@pytest.mark.parametrize("is_overwritten", [False, True])
+def test_backup_with_a_bad_page_is_unpacked_and_then_judged(db, is_overwritten):
+    db.repository.backups[0]["error"] = True
+    db.errors["pg_checksums"] = "" if is_overwritten else BAD_PAGE
+    assert db.prepare().get("cause") == (None if is_overwritten else "defect")
+    assert "generation" in db.prepare(accepts_defects=True)
+
+
 def test_database_without_checksums_is_restored_with_a_note(db):
     disabled = {"Data page checksum version": 0}
     db.before("promoted copy", lambda: set_control(db.incoming.server.data, disabled))
