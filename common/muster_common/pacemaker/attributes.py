@@ -9,9 +9,11 @@ name             kind          writer             readers                       
 MARK             default       helper             helper, agents, supervisor    never
 MIGRATION        default       helper             helper                        never
 FALLBACK         default       helper             watchdog, supervisor, helper  by the spec
+ROLE_USERS       default       helper             supervisor, helper, agents    never
 MOVE_SWITCH      meta          administrator      supervisor                    by its writer
 LOG_FILES        meta          administrator      client                        by its writer
 BAN_PREFIX       constraint    supervisor         supervisor, musterd, helper   by its writer
+ONLY_COPY        constraint    supervisor         Pacemaker, all                with the finding
 DATA_LEDGER      property      data agent, helper all                           never
 VOLUME_SWITCHES  property      client, members    client, helper                after 20 more
 REPLICATION      property      database           database                      never
@@ -25,7 +27,9 @@ LEAVES           permanent     client, helper     helper, musterd               
 LOCAL_DATA       permanent     supervisor         all, data agent               with the files
 MISSED           permanent     client             helper, musterd               once installed
 OFFER            permanent     client             helper, musterd               once installed
+ONLY_COPY        permanent     supervisor         Pacemaker, all                with the finding
 REBOOTS          permanent     client, helper     helper, musterd, client       after the reboot
+RELEASED         permanent     client, helper     supervisor                    after the run
 RETIRING         permanent     helper             helper                        if the node returns
 SAVED_AT         permanent     watchdog           none                          with the node
 SCORE_PREFIX     permanent     database           Pacemaker, all                with the node
@@ -52,6 +56,7 @@ REFUSED_TERM     transient     database           database
 REPORT_PREFIX    transient     database           musterd, helper, client       at a stop
 RETRIES          transient     supervisor         supervisor, musterd           once failures end
 REVISIONS        transient     agents, supervisor agents, supervisor, client
+ROLE_ACCESS      transient     supervisor, helper musterd                       with its cause
 SERIES           transient     supervisor         supervisors                   after a quiet time
 SETTINGS_CONSENT transient     client             database
 SETTINGS_STAGE   transient     database           database, helper              at a stop
@@ -105,6 +110,12 @@ MIGRATION = "muster-migration"
 
 FALLBACK = "muster-fallback"
 """The resource default with `[fencing] fallback`; absent without one."""
+
+ROLE_USERS = "muster-role-users"
+"""The resource default with `[instance-role] users`; without it, the guard only observes."""
+
+ROLE_ACCESS = "muster-role-access"
+"""The transient node attribute with what its guard has seen (`model.instance_role`)."""
 
 RETIRING = "muster-retiring"
 """The node attribute by which root marks a stopped member that a spare is about to replace."""
@@ -269,3 +280,9 @@ LOCAL_DATA = "muster-local-data-"
 
 FORMATTED = "muster-formatted-"
 """With a volume's serial number: the node attribute of the member that has formatted it."""
+
+ONLY_COPY = "muster-only-copy-"
+"""With a resource: the constraint that keeps it with its files, and the attribute of that node."""
+
+RELEASED = "muster-released-"
+"""With a resource: the node attribute that lets its present run end on another node."""
