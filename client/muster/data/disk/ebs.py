@@ -138,8 +138,9 @@ class Ebs:
         if purpose not in {BESIDE, PROOF}:
             settings |= {key: present[key] for key in ("VolumeType", "Iops")}
             settings["MultiAttachEnabled"] = True
-        if present.get("Encrypted"):
-            settings |= {key: present[key] for key in ("Encrypted", "KmsKeyId") if key in present}
+        settings["Encrypted"] = True
+        if present.get("KmsKeyId"):
+            settings["KmsKeyId"] = present["KmsKeyId"]
         tags = _list_user_tags(present) | self._cluster
         tags |= {f"muster:{COPY_OF}": self._disk.name, f"muster:{PURPOSE}": purpose}
         return {
