@@ -35,7 +35,20 @@ from played_pgbackrest import SIZE, Repository, name
 
 RECORD = Record("7", "aa", "a", Voters.of("bc"), timeline=1)
 BACKUP, LAST_SEGMENT = "full-1-5", name(1, 6)
-_FILE_TOOLS = {"cp", "ln", "mkdir", "mv", "rm", "sed", "tee", "test", "touch"}
+_FILE_TOOLS = {
+    "cat",
+    "cp",
+    "grep",
+    "install",
+    "ln",
+    "mkdir",
+    "mv",
+    "rm",
+    "sed",
+    "tee",
+    "test",
+    "touch",
+}
 
 
 def write_database(data, rows):

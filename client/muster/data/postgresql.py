@@ -272,7 +272,7 @@ def _ask_agent(step: str, arguments: Document, _say: Say | None = None) -> Docum
     resource = str(given.pop("store"))
     if (options := _read_options(names.cib()).get(resource)) is None:
         raise ClientError(f"{resource} is no longer a database of the cluster", fix="muster status")
-    if not options.get("archive") and not step.endswith("-replaced"):
+    if not postgresql_options.has_archive(options) and not step.endswith("-replaced"):
         raise ClientError(
             f"{resource} has no archive, and so no restore points",
             fix='set its option archive = "s3://BUCKET/PREFIX" (docs/postgresql.md)',

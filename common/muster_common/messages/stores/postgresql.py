@@ -192,8 +192,8 @@ COMMITS_BLOCKED = Message(
 SETTING_OVERRIDDEN = Message(
     "postgresql-setting-overridden",
     "no standby of {resource} can take over from {node}",
-    "ALTER SYSTEM has set synchronous_standby_names{detail}, so a standby may lack commits",
-    "run `ALTER SYSTEM RESET synchronous_standby_names` and `SELECT pg_reload_conf()` on {node}",
+    "postgresql.auto.conf sets synchronous_standby_names{detail}, so a standby may lack commits",
+    f"the agent removes that line within seconds; if it does not, {_NODE_LOG}",
 )
 SECRET_FAILED = Message(
     "postgresql-secret-failed",
