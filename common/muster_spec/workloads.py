@@ -204,7 +204,8 @@ def _survives_losses(spec: Spec, resource: Resource) -> Iterator[tuple[str, Prob
     options = resource.options
     if spec.cluster.size == 2 and "min_copies" not in options:
         yield ".agent", of_postgresql.PAIR_BLOCKS(resource=resource.id)
-    if options.get("secret_id") == postgresql_options.NO_SECRET and not options.get("archive"):
+    has_secret = options.get("secret_id") != postgresql_options.NO_SECRET
+    if not has_secret and not postgresql_options.has_archive(options):
         yield ".options.secret_id", of_postgresql.LOSS_UNNOTICED(resource=resource.id)
 
 

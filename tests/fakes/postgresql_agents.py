@@ -16,7 +16,7 @@ from muster_agent.postgresql.programs import Job, StepError
 from muster_agent.postgresql.replication import wal_end
 from muster_agent.postgresql.rules import Record, Voters
 from muster_agent.postgresql.runtime import Runtime
-from muster_agent.postgresql.settings import configuration, startup, tuning
+from muster_agent.postgresql.settings import configuration, overrides, startup, tuning
 from muster_common.errors import AgentError
 from postgresql_servers import PORTS, wait_for
 
@@ -196,6 +196,8 @@ def agents(members, monkeypatch):
     monkeypatch.setattr(startup, "start", start)
     monkeypatch.setattr(configuration, "write_certificates", lambda _: None)
     monkeypatch.setattr(primary, "provide_login", lambda *_: None)
+    monkeypatch.setattr(primary, "renew_authority", lambda *_: None)
+    monkeypatch.setattr(overrides, "run", lambda *_: math.inf)  # tests tune with ALTER SYSTEM
     monkeypatch.setattr(tuning.Tuning, "run", lambda _: math.inf)
     monkeypatch.setattr(upkeep, "run", lambda *_, **__: math.inf)
     try:

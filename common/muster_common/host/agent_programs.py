@@ -11,6 +11,8 @@ from enum import Enum, auto
 from pathlib import Path
 from typing import NamedTuple
 
+from muster_common.postgresql.options import has_archive
+
 _SYSTEM = ("usr/bin", "usr/sbin", "bin", "sbin")
 _VERSIONED = ("usr/lib/postgresql/{}/bin", "usr/pgsql-{}/bin")  # Debian's and PGDG's
 
@@ -78,10 +80,10 @@ DECLARED = {
         *_SHELL,
         *_RESTORECON,
         *_declare("policycoreutils-python-utils", "semanage", Use.OPTIONAL),
-        *_declare("coreutils", "cp env ln mkdir mv rm sync tee test timeout touch"),
+        *_declare("coreutils", "cat cp env install ln mkdir mv rm sync tee test timeout touch"),
         *_declare("coreutils", "sha1sum sleep stat wc", Use.ARCHIVE),
         *_declare("findutils", "find", Use.ARCHIVE),
-        *_declare("grep", "grep", Use.ARCHIVE),
+        *_declare("grep", "grep"),
         *_declare("openssl", "openssl"),
         *_declare("sed", "sed"),
         *_declare("systemd", "journalctl systemctl systemd-cat systemd-run"),
@@ -121,7 +123,7 @@ def find_missing(root: Path, agent: str, options: Mapping[str, str]) -> Iterator
     """
     is_needed = {
         Use.ALWAYS: True,
-        Use.ARCHIVE: bool(options.get("archive")),
+        Use.ARCHIVE: has_archive(options),
         Use.SELINUX: os.path.exists(root / "sys/fs/selinux/enforce"),
     }
     for name, use, *_ in DECLARED.get(agent, ()):

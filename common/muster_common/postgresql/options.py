@@ -16,6 +16,7 @@ RUN_ROOT = "/run/muster-postgresql"  # has a folder for each resource, with file
 PROMOTED, ELECTED, STARTED = "promoted", "elected", "started.json"
 ROLE, SOCKETS = "muster_replication", "/var/run/postgresql"
 NO_SECRET = "none"  # noqa: S105 - turns the secret off
+NO_ARCHIVE = "none"  # declines an archive
 COPIES_TOPIC = "copies"  # of the report on a node's restored copies
 DAMAGE_TOPIC = "backup-damage"
 # Of the report with the newest backup's time and name, or only the time since which one is awaited.
@@ -47,6 +48,7 @@ class Options:
     archive_retention: int = RETENTION
     extensions: tuple[str, ...] = ()
     create_roles: bool | None = None  # None: only an owner that the agent creates gets the right
+    require_tls: bool | None = None  # None: only if the database was created with that rule
 
 
 NAMES = tuple(Options.__dataclass_fields__)
@@ -55,12 +57,18 @@ NAMES = tuple(Options.__dataclass_fields__)
 def digest(given: Mapping[str, str]) -> str:
     """Return a short name for the options as text. Every monitor would pay for hashlib's import."""
     values = [given.get(name, "").strip() for name in NAMES]  # as the agent reads them
+    values = values if values[-1] else values[:-1]  # as members without `require_tls` compute it
     return f"{zlib.crc32(ascii(values).encode()):08x}"
 
 
 def default_directory(resource: str) -> str:
     """Return the directory of a resource that names none."""
     return f"{DATA_ROOT}/{resource}"
+
+
+def has_archive(given: Mapping[str, object]) -> bool:
+    """Return True if a resource's options, in the spec or the CIB, name an archive."""
+    return (given.get("archive") or NO_ARCHIVE) != NO_ARCHIVE
 
 
 def secret_name(option: str, cluster: str, resource: str) -> str:
@@ -96,6 +104,7 @@ def parse(option: Callable[[str], str], resource: str) -> Options:
         number("archive_retention", RETENTION, 9_999),
         _extensions(option("extensions")),
         _switch("create_roles", option("create_roles")),
+        _switch("require_tls", option("require_tls")),
     )
 
 
@@ -114,9 +123,10 @@ def parse_archive(url: str) -> tuple[str, str]:
 
 
 def _archive(url: str) -> str:
+    if url in {"", NO_ARCHIVE}:
+        return ""
     try:
-        if url:
-            parse_archive(url)
+        parse_archive(url)
     except ValueError as invalid:
         raise OptionError("archive", str(invalid)) from None
     return url

@@ -22,6 +22,29 @@ RESERVED = frozenset(
     }
 )
 _ALLOWED = {"synchronous_commit": ("on", "remote_apply"), "wal_level": ("replica", "logical")}
+# Settings that can lose or corrupt data -> the safe value. A running cluster may have another.
+SAFE = {
+    "data_sync_retry": "off",
+    "full_page_writes": "on",
+    "ignore_checksum_failure": "off",
+    "ignore_invalid_pages": "off",
+    "zero_damaged_pages": "off",
+}
+# PostgreSQL takes any unambiguous beginning of these words.
+_SPELLINGS = {"on": "on|1|t|tr|tru|true|y|ye|yes", "off": "off?|0|f|fa|fal|fals|false|no?"}
+_HIDES_DAMAGE = "damaged data would be served, copied and archived"
+# Name -> the values that are safe, and the risk of any other.
+_RISKS = {
+    "allow_alter_system": (_SPELLINGS["off"], "ALTER SYSTEM could turn off any guarantee"),
+    "archive_cleanup_command": ("", "it could delete WAL that a restore needs"),
+    "archive_timeout": (r".*[1-9].*", "commits could stay outside the archive for any time"),
+    "data_sync_retry": (_SPELLINGS["off"], "Linux may drop the data after a failed write"),
+    "full_page_writes": (_SPELLINGS["on"], "a power cut could corrupt pages, and pg_rewind fails"),
+    "ignore_checksum_failure": (_SPELLINGS["off"], _HIDES_DAMAGE),
+    "ignore_invalid_pages": (_SPELLINGS["off"], _HIDES_DAMAGE),
+    "promote_trigger_file": ("", "a standby could become a second primary"),
+    "zero_damaged_pages": (_SPELLINGS["off"], "the rows of a damaged page would be erased"),
+}
 _SYNONYMS = {
     **dict.fromkeys(("true", "yes", "1"), "on"),
     **dict.fromkeys(("hot_standby", "archive"), "replica"),
@@ -97,16 +120,33 @@ def mistakes(settings: Mapping[str, str]) -> Iterator[str]:
             yield f"{name} must be *, or no standby can connect; the option clients limits logins"
 
 
+def find_risk(name: str, value: str) -> str:
+    """Return how a setting that the option can hold endangers the data; "" if it does not."""
+    safe, risk = _RISKS.get(name, (".*", ""))
+    return "" if re.fullmatch(safe, value.lower()) else risk
+
+
+def defeats_guarantee(name: str, value: str) -> bool:
+    """Return True for a setting that the agent owns, or that endangers the data."""
+    is_allowed = name not in _ALLOWED or _canonical(name, value) in _ALLOWED[name]
+    return _is_reserved(name) or not is_allowed or bool(find_risk(name, value))
+
+
+def _is_reserved(name: str) -> bool:
+    return name in RESERVED or name.startswith("recovery_target")
+
+
+def _canonical(name: str, value: str) -> str:
+    return _SYNONYMS.get(value.lower(), value.lower()) if name in _ALLOWED else value
+
+
 def _meant(text: str) -> Settings:
     try:
         _words(text)
         settings = _words(" ".join(_mended(text)))
     except ValueError:
         settings = of_file(text)
-    return {
-        name: _SYNONYMS.get(value.lower(), value.lower()) if name in _ALLOWED else value
-        for name, value in settings.items()
-    }
+    return {name: _canonical(name, value) for name, value in settings.items()}
 
 
 def _words(text: str) -> Settings:
@@ -169,8 +209,7 @@ def _without_double_quotes(name: str, value: str) -> str:
 
 
 def _allowed(settings: Settings) -> Settings:
-    own = [name for name in settings if name in RESERVED or name.startswith("recovery_target")]
-    if own:
+    if own := [*filter(_is_reserved, settings)]:
         raise ValueError(f"the agent sets {', '.join(own)} itself")
     for name, value in settings.items():
         if value not in _ALLOWED.get(name, (value,)):

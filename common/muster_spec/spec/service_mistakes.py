@@ -1,4 +1,4 @@
-"""Mistakes in units and health checks with which a cluster may already be running.
+"""Mistakes in units, health checks and databases with which a cluster may already be running.
 
 So the errors prevent a founding and a change that introduces them, but never a join (ADR 46).
 """
@@ -13,6 +13,8 @@ from muster_common.health import commands as health_commands
 from muster_common.health.checks import COMMAND, Target
 from muster_common.messages import services as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.stores.postgresql_settings import OPTION_UNSAFE
+from muster_spec.spec import database_options
 from muster_spec.spec.schema import Spec
 from muster_spec.spec.sections.resources import Resource
 
@@ -28,6 +30,7 @@ CODES = frozenset(
         messages.TARGET_PORT_OF_SERVICE,
         messages.TOO_MANY_DIRECTORIES,
         messages.UNIT_KIND_UNSUPPORTED,
+        OPTION_UNSAFE,
     )
 )
 _NEGATIVE_LABEL = re.compile(r"(?i)0|no?|none|never|false|off|null|disabled?|unset|done|skip|keep")
@@ -51,6 +54,7 @@ def command_of(resource: Resource) -> str:
 def errors(spec: Spec) -> Iterator[Problem]:
     """Yield the errors, each with the parameters `key` and `resource`."""
     yield from _count_data(spec)
+    yield from database_options.unsafe(spec)
     for index, each in enumerate(spec.resource):
         key, command = f"resource.{index}", command_of(each)
         if unit := _OTHER_UNIT.fullmatch(each.agent):

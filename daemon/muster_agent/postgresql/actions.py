@@ -98,6 +98,7 @@ class Instance:
             self._follow_port()
         if not is_probe and is_started:  # a server that is closed, or still copying, needs it too
             self._follow_key()
+            self._remove_overrides()
         if (vitals := self._ask_role()) is None:
             if not is_probe and is_started and self._is_closed_standby():
                 self._joining.start(self._join)
@@ -298,6 +299,21 @@ class Instance:
         if key_version and jobs.is_due(stamp, key_version, self._runtime.monotonic()):
             with suppress(OSError):
                 self._markers.job(Task.FOLLOW_KEY).start(renew)
+
+    def _remove_overrides(self) -> None:
+        """Start the job that guards the settings, if ALTER SYSTEM's files may have changed."""
+        server, task = self._server, Task.REMOVE_OVERRIDES
+
+        def remove() -> None:
+            from muster_agent.postgresql.settings import overrides, startup
+
+            applied = startup.Memory.load(server.directory).good or {}
+            self._markers.write_stamp(task, version, overrides.run(server, applied))
+
+        version, stamp = server.read_overrides_version(), self._markers.read_stamps().get(task)
+        if jobs.is_due(stamp, version, self._runtime.monotonic()) and server.is_running:
+            with suppress(OSError):
+                self._markers.job(task).start(remove)
 
     def _join(self) -> None:
         from muster_agent.postgresql.standby import Standby

@@ -22,6 +22,7 @@ class Task(Enum):
     UPDATE_VOTERS = "balance.lock", "balanced"  # primary.py
     BACK_UP = "maintain.lock", "maintained"  # primary.py
     FOLLOW_KEY = "authority.lock", "certified"  # authority.py
+    REMOVE_OVERRIDES = "overrides.lock", "overridden"  # overrides.py
 
     def __init__(self, lock: str, stamp: str) -> None:
         self.lock, self.stamp = lock, stamp

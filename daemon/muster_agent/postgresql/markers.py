@@ -33,6 +33,10 @@ class Memo(StrEnum):
     RESTORE = "restore"  # a command's request for the switch to a restored copy
     RESTORE_FAILURE = "restore-failure"  # why that switch has failed
     LOGIN = "login"  # the digest of the login that was applied
+    REMOVED = "removed"  # when unsafe settings were removed from the file of ALTER SYSTEM
+    UNREPLICATED = "unreplicated"  # such a setting may have let commits pass without a standby
+    ASYNCHRONOUS = "asynchronous"  # the asynchronous defaults that sessions may have
+    LOG_READ = "log-read"  # until when the log was searched for clients without TLS
 
 
 @dataclass(frozen=True)

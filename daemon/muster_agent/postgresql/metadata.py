@@ -17,10 +17,11 @@ _PARAMETERS = {
     "settings": (True, "", "Settings of PostgreSQL, as NAME=VALUE separated by spaces."),
     "min_copies": (True, defaults.MIN_COPIES, "With 1, commits continue without any standby."),
     "secret_id": (True, "", "The secret with the login, or none; by default muster/CLUSTER/ID."),
-    "archive": (True, "", "Where pgBackRest keeps WAL and backups: s3://BUCKET/PREFIX."),
+    "archive": (True, "", "Where pgBackRest keeps WAL and backups: s3://BUCKET/PREFIX, or none."),
     "archive_retention": (True, defaults.RETENTION, "The number of full backups to keep."),
     "extensions": (True, "", "Extensions to create in the application's database."),
     "create_roles": (True, "", "Whether the application's owner may create roles."),
+    "require_tls": (True, "", "Whether clients need TLS; they do for a new database."),
 }
 _LISTED = "".join(
     _PARAMETER.format(name=name, reloadable=reloadable, default=default, text=text)

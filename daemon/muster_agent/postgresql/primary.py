@@ -3,6 +3,7 @@
 import hashlib
 import math
 import secrets
+from collections.abc import Mapping
 from dataclasses import replace
 
 from muster_agent.postgresql import rules, scores
@@ -15,7 +16,7 @@ from muster_agent.postgresql.programs import USER, StepError, log
 from muster_agent.postgresql.replication import voting
 from muster_agent.postgresql.rules import Record, Voters
 from muster_agent.postgresql.server import ROLE, Server
-from muster_agent.postgresql.settings import application, configuration, secret
+from muster_agent.postgresql.settings import application, configuration, passwords, secret
 from muster_common.messages.stores import postgresql as messages
 from muster_common.postgresql.options import secret_name
 
@@ -34,7 +35,11 @@ AND NOT (rolsuper AND rolcanlogin AND rolreplication AND rolconnlimit = -1) \\ge
 _ASYNCHRONOUS = """SELECT 1 FROM (SELECT unnest(setconfig) FROM pg_db_role_setting
 UNION ALL SELECT name || '=' || setting FROM pg_file_settings) AS defaults (line)
 WHERE line ~* '^synchronous_commit=(local|off|false|no|0)$'"""
-# An error would log its statement, and with it the password.
+# Even a verifier lets its reader guess the password offline.
+_UNTRACKED = """SET track_activities = off; SET pg_stat_statements.track = none;
+SET log_min_duration_sample = -1; SET log_transaction_sample_rate = 0;
+"""
+_AUTHORITY = "ca_certificate"  # a key of the secret
 # Keep this text, although the role exists by then: a running primary has stored its digest, and
 # would take another for an edit of the secret, and overwrite a password that was set in SQL.
 _LOGIN = """SET synchronous_commit = local; SET standard_conforming_strings = on;
@@ -67,6 +72,8 @@ def update_voters(server: Server) -> bool:
     problem = server.markers.read_memo(Memo.PROBLEM)
     if voting.is_overridden(server):  # nobody knows any more which standby has a commit
         wanted, problem = Voters((), 0), report("waiting", messages.SETTING_OVERRIDDEN)
+    elif server.markers.read_memo(Memo.UNREPLICATED):
+        record = _raise_floor(server, record)
     try:
         if record.is_new and wanted.names:  # the secret must know of the database before any commit
             provide_login(server, view, record)
@@ -86,6 +93,14 @@ def update_voters(server: Server) -> bool:
     if pacemaker.attribute(view, server.node, REPLICA) != (problem or None):
         pacemaker.publish(REPLICA, problem or None)
     return record.voters == wanted and not is_blocked and not is_reported
+
+
+def _raise_floor(server: Server, record: Record) -> Record:
+    """Let no standby be promoted without the commits that an override has let pass."""
+    server.runtime.sleep(_RELOAD)
+    record = _write(server.pacemaker, record, replace(record, floor=server.state().replayed))
+    server.markers.write_memo(Memo.UNREPLICATED, "")
+    return record
 
 
 def _has_lasted(server: Server, *, is_blocked: bool) -> bool:
@@ -161,6 +176,7 @@ def back_up(server: Server) -> bool:
     problem = ""
     try:
         provide_login(server, view, view.record)
+        renew_authority(server, view)
     except (secret.SecretError, StepError) as failed:
         problem = report("current", messages.SECRET_FAILED, failed)
     problem = archiving.maintain(server, view) or problem
@@ -177,20 +193,37 @@ def provide_login(server: Server, view: View, record: Record) -> None:
     value = defaults | (stored or {}) | {"system_identifier": record.system_id}
     value = {"dbname": value["username"], "port": server.options.port} | value
     if stored is None:
-        secret.create(name, value)
+        secret.create(name, _with_authority(server, value))
     elif value != stored:
-        secret.update(name, value)
+        secret.update(name, _with_authority(server, value))
     login = {key: str(value[key]) for key in ("username", "password", "dbname")}
     if login["username"] in {USER, ROLE} or not all(
         each and each.isprintable() for each in login.values()
     ):
         raise StepError(f"{name} needs a printable username, password and dbname; not {USER}")
-    sql = _LOGIN.format(
-        **{key: "'{}'".format(each.replace("'", "''")) for key, each in login.items()}
-    )
-    digest = hashlib.sha256(sql.encode()).hexdigest()
+    digest = hashlib.sha256(_format_login(login).encode()).hexdigest()
     if server.markers.read_memo(Memo.LOGIN) != digest:
         application.create_owner(server, login["username"])
-        server.query(sql, timeout=60)
+        verifier = passwords.to_verifier(login["password"])
+        server.query(_UNTRACKED + _format_login(login | {"password": verifier}), timeout=60)
         server.markers.write_memo(Memo.LOGIN, digest)
     application.provide(server, view, login["username"], login["dbname"])
+
+
+def renew_authority(server: Server, view: View) -> None:
+    """Keep the secret's certificate current. Unlike the login, no commit waits for that."""
+    name = secret_name(server.options.secret_id, view.cluster, server.resource)
+    stored = secret.read(name) if name else None
+    if stored is not None and (value := _with_authority(server, stored)) != stored:
+        secret.update(name, value)
+
+
+def _with_authority(server: Server, value: Mapping[str, object]) -> Mapping[str, object]:
+    certificate = configuration.choose_authority(server, value.get(_AUTHORITY))
+    return {**value, _AUTHORITY: certificate} if certificate else value
+
+
+def _format_login(login: Mapping[str, str]) -> str:
+    return _LOGIN.format(
+        **{key: "'{}'".format(each.replace("'", "''")) for key, each in login.items()}
+    )

@@ -25,6 +25,7 @@ RUN_ROOT, SOCKETS = Path(postgresql_options.RUN_ROOT), Path(postgresql_options.S
 ROLE = postgresql_options.ROLE
 AUTHKEY = Path("/etc/pacemaker/authkey")  # the certificates derive from it
 PROGRAM_ROOT = Path("/")
+OVERRIDES, OVERRIDES_DRAFT = "postgresql.auto.conf", "postgresql.auto.conf.tmp"  # ALTER SYSTEM's
 _REACTION = 2.0  # seconds for the postmaster to act on a signal
 _OPENING = 5  # seconds after which a standby that admits no session counts as closed
 _STATE = """IDENTIFY_SYSTEM;
@@ -89,15 +90,17 @@ class Server:
 
     def program(self, name: str) -> Path:
         """Return a program of the data's major version; without data, of the newest one."""
-        version = "*"
-        with suppress(OSError, ValueError):
-            version = str(int((self.data / "PG_VERSION").read_bytes()))
+        version = str(read_major(self.data) or "*")
         return agent_programs.list_servers(PROGRAM_ROOT, version)[-1] / name
 
     def control(self, data: Path | None = None) -> dict[str, str]:
         """Return the values of pg_controldata. Raises StepError."""
         text = output(as_postgres([self.program("pg_controldata"), data or self.data], 30))
         return {name: value.strip() for name, value in re.findall(r"(?m)^([^:\n]+):(.*)", text)}
+
+    def read_overrides_version(self) -> str:
+        """Return a text that changes with the files of ALTER SYSTEM."""
+        return ",".join(_read_version(self.data / name) for name in (OVERRIDES, OVERRIDES_DRAFT))
 
     # --- queries ---
 
@@ -294,10 +297,21 @@ def _lines(path: Path) -> list[str]:
 
 def read_key_version() -> str:
     """Return a text that changes with `AUTHKEY`; "" while that is missing."""
+    return _read_version(AUTHKEY)
+
+
+def _read_version(path: Path) -> str:
     with suppress(OSError):
-        status = AUTHKEY.stat()
+        status = path.stat()
         return f"{status.st_ino} {status.st_ctime_ns} {status.st_size}"
     return ""
+
+
+def read_major(data: Path) -> int:
+    """Return a data directory's major version; 0 without data."""
+    with suppress(OSError, ValueError):
+        return int((data / "PG_VERSION").read_bytes())
+    return 0
 
 
 def system_id(data: Path) -> str:

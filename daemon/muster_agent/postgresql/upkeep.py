@@ -1,15 +1,17 @@
-"""The periodic job of every instance: slots, the failover check, and the space of replaced data."""
+"""The periodic job of every instance: slots, the failover check, and reports for status."""
 
 import os
+from collections.abc import Callable
 from contextlib import suppress
 
 from muster_agent.postgresql.directory import replaced
 from muster_agent.postgresql.election import readiness
 from muster_agent.postgresql.pacemaker import REPLICA, Pacemaker, View, report
-from muster_agent.postgresql.programs import StepError
-from muster_agent.postgresql.replication import slots
+from muster_agent.postgresql.programs import StepError, log
+from muster_agent.postgresql.replication import discarded, slots
 from muster_agent.postgresql.restore import copies, restoration
 from muster_agent.postgresql.server import Server
+from muster_agent.postgresql.settings import asynchronous, passwords, plain_clients
 from muster_common.messages.stores import postgresql as messages
 from muster_common.postgresql.options import BACKUP_TOPIC, DAMAGE_TOPIC
 
@@ -40,7 +42,23 @@ def run(server: Server, *, is_primary: bool) -> float:
         pacemaker.note(view, DAMAGE_TOPIC, None)
     refusal = None if is_primary else readiness.check(server, pacemaker, view)
     pacemaker.note(view, "failover", refusal)
+    report_risks(server, view, is_primary=is_primary)
     return _BUSY if is_busy or has_copy or refusal else _IDLE
+
+
+def report_risks(server: Server, view: View, *, is_primary: bool) -> None:
+    """Publish what loses commits or leaks data. A report that cannot be renewed stays."""
+    reports: dict[str, Callable[[], str | None]] = {
+        asynchronous.TOPIC: lambda: asynchronous.describe(server) if is_primary else None,
+        discarded.TOPIC: lambda: discarded.describe(server),
+        passwords.TOPIC: lambda: passwords.describe_exposed(server),
+        plain_clients.TOPIC: lambda: plain_clients.describe(server, is_primary=is_primary),
+    }
+    for topic, describe in reports.items():
+        try:
+            server.pacemaker.note(view, topic, describe())
+        except (StepError, OSError) as failed:
+            log(f"{server.resource}: cannot renew the report {topic}: {failed}")
 
 
 def keep_slots(

@@ -8,6 +8,9 @@ DATABASE_OPTION_UNKNOWN = Message(
     "the options are {known}",
     "correct the name; a setting of PostgreSQL belongs in the table [resource.options.settings]",
 )
+OPTION_UNSAFE = Message(
+    "postgresql-option-unsafe", "{name} endangers the data of {resource}", "{why}", "{fix}"
+)
 PLAN_SETTINGS_REFUSED = Message(
     "postgresql-plan-refused",
     "PostgreSQL cannot run with the options of {resource}; nothing was changed",
@@ -100,7 +103,7 @@ SETTINGS_DIFFER = Message(
     "postgresql-settings-differ",
     "{resource} on {node} runs with other settings than the cluster's",
     "{detail}",
-    "correct `settings`, or undo an override with ALTER SYSTEM RESET on {node}",
+    "change `settings`, and run `muster apply`",
     Severity.WARNING,
 )
 SETTINGS_REFUSED = Message(
@@ -117,8 +120,56 @@ APPLICATION_FAILED = Message(
     " needs that",
     Severity.WARNING,
 )
+SETTINGS_LOCAL = Message(
+    "postgresql-settings-local",
+    "{resource} on {node} has settings outside the spec, which a failover or a rewind can undo",
+    "{detail}",
+    "copy those that you need into `settings` with the same values, and run `muster apply`; the"
+    " agent then removes them from that file. Delete the other lines there on {node}",
+    Severity.WARNING,
+)
+SETTINGS_REMOVED = Message(
+    "postgresql-settings-removed",
+    "{resource} on {node} had settings that defeat its guarantees, and has removed them",
+    "{detail}",
+    "correct whatever wrote them, and use `settings` in the spec. This warning ends after a day",
+    Severity.WARNING,
+)
+COMMITS_ASYNCHRONOUS = Message(
+    "postgresql-commits-asynchronous",
+    "a failover of {resource} can lose commits that {node} has acknowledged",
+    "synchronous_commit does not wait for a standby's disk for {detail}",
+    "run `ALTER ROLE NAME RESET synchronous_commit` or `ALTER DATABASE NAME RESET"
+    " synchronous_commit` on {node}, and let those clients reconnect",
+    Severity.WARNING,
+)
+COMMITS_DISCARDED = Message(
+    "postgresql-commits-discarded",
+    "the rewind of {resource} on {node} has discarded commits that the new primary lacks",
+    "{detail}",
+    "their clients saw a success only if they did not wait for a standby, or one had been pointed"
+    " at the old primary. Check what they wrote then, and run `muster data cleanup --replaced`",
+    Severity.WARNING,
+)
+TLS_OPTIONAL = Message(
+    "postgresql-tls-optional",
+    "{resource} on {node} admits clients without TLS, whose rows cross the network in clear text",
+    "{detail}",
+    "give those clients `sslmode=require`. Once all members are upgraded, set the option"
+    " `require_tls = true` of {resource} and run `muster apply`; `false` keeps admitting them",
+    Severity.WARNING,
+)
+PASSWORDS_EXPOSED = Message(
+    "postgresql-passwords-exposed",
+    "pg_stat_statements of {resource} on {node} shows passwords to monitoring roles",
+    "it has recorded those of {detail}",
+    "change the application's in its secret, and others with psql's `\\password`. Then run"
+    " `SELECT pg_stat_statements_reset()` on {node}",
+    Severity.WARNING,
+)
 
 REPORTS = (
     *(SETTINGS_APPLYING, SETTINGS_PENDING, SETTINGS_NEED_PAUSE, SETTINGS_DIFFER, SETTINGS_REFUSED),
-    APPLICATION_FAILED,
+    *(APPLICATION_FAILED, SETTINGS_LOCAL, SETTINGS_REMOVED, COMMITS_ASYNCHRONOUS),
+    *(COMMITS_DISCARDED, TLS_OPTIONAL, PASSWORDS_EXPOSED),
 )

@@ -26,23 +26,38 @@ _REQUIRE_OWN = """IF NOT EXISTS (
 ) THEN RAISE insufficient_privilege USING
   MESSAGE = format('role %I was not created by %I', role_name, session_user);
 END IF;"""
-# They are in the database postgres: the owner cannot replace them there, and its dumps omit them.
-_FUNCTIONS = f"""CREATE SCHEMA IF NOT EXISTS muster;
-CREATE OR REPLACE FUNCTION muster.create_role(role_name name, password text DEFAULT NULL)
-{_DEFINER} AS $$ BEGIN
+# A failure would log the password twice, with the caller's statement and with the function's, and
+# send the latter to the client. These settings are still in effect when the error is logged.
+_DISCREET = """SET log_min_error_statement = panic SET log_error_verbosity = terse
+SET pg_stat_statements.track = none"""
+_WITHOUT_CONTEXT = "EXCEPTION WHEN OTHERS THEN RAISE USING ERRCODE = SQLSTATE, MESSAGE = SQLERRM;"
+_TAKING_PASSWORDS = {
+    "create_role": f"""CREATE OR REPLACE FUNCTION
+muster.create_role(role_name name, password text DEFAULT NULL) {_DEFINER} {_DISCREET} AS $$ BEGIN
   EXECUTE format('CREATE ROLE %I %s PASSWORD %L', role_name,
     CASE WHEN password IS NULL THEN 'NOLOGIN' ELSE 'LOGIN' END, password);
   EXECUTE format('GRANT %I TO %I WITH ADMIN OPTION', role_name, session_user);
-END $$;
-CREATE OR REPLACE FUNCTION muster.set_password(role_name name, password text)
-{_DEFINER} AS $$ BEGIN {_REQUIRE_OWN}
+{_WITHOUT_CONTEXT} END $$;""",
+    "set_password": f"""CREATE OR REPLACE FUNCTION
+muster.set_password(role_name name, password text) {_DEFINER} {_DISCREET} AS $$ BEGIN {_REQUIRE_OWN}
   EXECUTE format('ALTER ROLE %I PASSWORD %L', role_name, password);
-END $$;
+{_WITHOUT_CONTEXT} END $$;""",
+}
+# They are in the database postgres: the owner cannot replace them there, and its dumps omit them.
+_FUNCTIONS = f"""CREATE SCHEMA IF NOT EXISTS muster;
+{" ".join(_TAKING_PASSWORDS.values())}
 CREATE OR REPLACE FUNCTION muster.drop_role(role_name name)
 {_DEFINER} AS $$ BEGIN {_REQUIRE_OWN}
   EXECUTE format('DROP ROLE %I', role_name);
 END $$;
 REVOKE ALL ON ALL FUNCTIONS IN SCHEMA muster FROM PUBLIC;"""
+# A function of an earlier release keeps its grants. One that was dropped stays away.
+_RENEW = """SELECT EXISTS (SELECT FROM pg_proc WHERE oid = to_regprocedure('muster.{}(name, text)')
+AND NOT 'log_error_verbosity=terse' = ANY(proconfig)) AS is_outdated \\gset
+\\if :is_outdated
+{}
+\\endif
+"""
 _GRANT = """SELECT format('GRANT USAGE ON SCHEMA muster TO %I', {owner}),
   format('GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA muster TO %I', {owner}) \\gexec
 SELECT format('ALTER ROLE %I CREATEROLE', {owner}),
@@ -83,6 +98,8 @@ def provide(server: Server, view: View, owner: str, database: str) -> None:
     atomic_files.replace(server.run / "owner", json.dumps([owner, database]).encode(), 0o600)
     problems = []
     try:
+        renewals = "".join(_RENEW.format(*each) for each in _TAKING_PASSWORDS.items())
+        server.query(f"{_LOCK}\n{renewals}", timeout=60)
         _allow_roles(server, owner)
     except StepError as failed:
         problems.append(f"create_roles: {failed}")

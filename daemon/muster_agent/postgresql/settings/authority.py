@@ -4,6 +4,7 @@ The members get the key one after the other. A standby that still has the old on
 again, and commits would wait for it. So its stream stays until it has the new key.
 """
 
+from muster_agent.postgresql.jobs import Task
 from muster_agent.postgresql.programs import StepError, log
 from muster_agent.postgresql.server import Server
 from muster_agent.postgresql.settings import configuration
@@ -38,6 +39,7 @@ def renew(server: Server) -> bool:
         log(f"{server.resource}: Pacemaker's key has changed; issuing new certificates")
         atomic_files.replace(mark, b"", 0o600)
         configuration.write_certificates(server)
+        (server.run / Task.BACK_UP.stamp).unlink(missing_ok=True)  # it publishes the authority
     if not mark.exists():
         return True
     if not mark.read_bytes():

@@ -3,7 +3,8 @@
 import base64
 import hmac
 import pwd
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Mapping
+from contextlib import suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, NamedTuple
@@ -11,9 +12,9 @@ from typing import TYPE_CHECKING, NamedTuple
 from muster_agent.postgresql import programs, sessions
 from muster_agent.postgresql.programs import as_postgres, output
 from muster_agent.postgresql.rules import Record, Voters
-from muster_agent.postgresql.server import AUTHKEY, ROLE, SOCKETS, Server
+from muster_agent.postgresql.server import AUTHKEY, ROLE, SOCKETS, Server, read_major
 from muster_common import atomic_files
-from muster_common.postgresql.settings import RESERVED
+from muster_common.postgresql.settings import SAFE
 
 if TYPE_CHECKING:
     from muster_agent.postgresql.archive.pgbackrest import Archive
@@ -36,6 +37,9 @@ _KEEPALIVES = {
     "tcp_keepalives_idle": "60",
     "tcp_keepalives_interval": "10",
 }
+# A file in the data, so that copies, rewinds and backups have it: the database was created with
+# the rule that clients need TLS. Any other may have clients that this rule would shut out.
+_REQUIRES_TLS = "muster-requires-tls"
 _LOADED = ".loaded"  # ends the name of a mark that the server has been told of a file
 _OPENSSL = "[req]\ndistinguished_name=dn\n[dn]\n[ca]\nbasicConstraints=critical,CA:TRUE\n"
 
@@ -78,9 +82,22 @@ def archive(server: Server) -> "Archive | None":
     )
 
 
-def wanted_limits(settings: Mapping[str, str], named: Collection[str]) -> dict[str, int]:
-    """Return the limits that the settings name, and the defaults of those that they once did."""
-    texts = {name: str(LIMITS[name].default) for name in named if name in LIMITS} | dict(settings)
+def default_limits(data: Path) -> dict[str, int]:
+    """Return the limits' defaults in the major version of a data directory."""
+    raised = {"max_locks_per_transaction": 128} if read_major(data) >= 19 else {}
+    return {name: limit.default for name, limit in LIMITS.items()} | raised
+
+
+def former_limits(server: Server, named: Collection[str]) -> dict[str, int]:
+    """Return the defaults of the limits that the settings have once named."""
+    return {name: value for name, value in default_limits(server.data).items() if name in named}
+
+
+def wanted_limits(
+    settings: Mapping[str, str], former: Iterable[tuple[str, int]] | Mapping[str, int]
+) -> dict[str, int]:
+    """Return the limits that the settings name, and the `former_limits` that they do not."""
+    texts = {name: str(value) for name, value in dict(former).items()} | dict(settings)
     return {
         name: max(int(texts[name]), limit.least)
         for name, limit in LIMITS.items()
@@ -101,16 +118,20 @@ def effective(
     Args:
         server: the instance.
         wanted: the user's settings.
-        named: see `wanted_limits`. Any other limit stays as high as the data has it.
+        named: see `former_limits`. Any other limit stays as high as the data has it.
         reads_archive: for a restore; an outage of S3 must not hold up a standby.
         is_primary: only then can a limit be lower than the data's.
     """
     repository = archive(server)
     archiving = repository.settings() if repository else {"archive_mode": "off"}
-    settings = DEFAULTS | _KEEPALIVES | archiving | dict(wanted)
+    settings = DEFAULTS | SAFE | _KEEPALIVES | archiving | dict(wanted)
+    if read_major(server.data) >= 17:  # a clearer error than that of overrides.py
+        settings["allow_alter_system"] = "off"
+    if is_tls_undecided(server):  # for plain_clients.py
+        settings["log_connections"] = "on"
     if not reads_archive:
         settings["restore_command"] = ""
-    control, limits = server.control(), wanted_limits(wanted, named)
+    control, limits = server.control(), wanted_limits(wanted, former_limits(server, named))
     for name, limit in LIMITS.items():
         recorded = int(control[f"{limit.label} setting"])
         if name in limits:
@@ -150,23 +171,27 @@ def write_settings(server: Server, settings: Mapping[str, str]) -> bool:
     )
 
 
-def remove_overrides(server: Server) -> None:
-    """Remove the agent's own settings from the file of ALTER SYSTEM, which pgBackRest uses too."""
-    pattern = rf"/^\s*({'|'.join(sorted(RESERVED))}|recovery_target\w*)\s*=/Id"
-    automatic = server.data / "postgresql.auto.conf"
-    if automatic.exists():
-        output(as_postgres(["sed", "-E", "--in-place", pattern, automatic], 30))
+def require_tls(data: Path) -> None:
+    """Make TLS the default of a new database. Raises StepError or OSError."""
+    output(as_postgres(["touch", data / _REQUIRES_TLS], 30))
+    atomic_files.sync_folder(data)
+
+
+def is_tls_undecided(server: Server) -> bool:
+    """Return True if neither the option nor the database says whether clients need TLS."""
+    return server.options.require_tls is None and not (server.data / _REQUIRES_TLS).exists()
 
 
 def write_access(server: Server) -> bool:
     """Write pg_hba.conf. Return True if that is a change."""
+    kind = "host" if server.options.require_tls is False or is_tls_undecided(server) else "hostssl"
     rules = (
         "local all all peer",
         "local replication all peer",
         f"hostssl replication {ROLE} all cert",
         f"hostssl {','.join(sessions.DATABASES)} {ROLE} all cert",
         f"host all {ROLE} all reject",
-        *(f"host all all {each} scram-sha-256" for each in server.options.clients or ("all",)),
+        *(f"{kind} all all {each} scram-sha-256" for each in server.options.clients or ("all",)),
     )
     return write_file(server, "pg_hba.conf", "".join(f"{rule}\n" for rule in rules))
 
@@ -247,6 +272,21 @@ def has_current_authority(server: Server) -> bool:
     """Return True if the certificates derive from the present authkey. Raises StepError."""
     wanted = _openssl("ec", "-pubout", stdin=_derive_authority(server))
     return _openssl("x509", "-noout", "-pubkey", "-in", server.run / "ca.crt") == wanted
+
+
+def choose_authority(server: Server, published: object) -> str:
+    """Return the certificate by which clients verify any member; "" if this one has none.
+
+    Each member signs its own for the same key. The published one stays while it has that key.
+    """
+    if not (path := server.run / "ca.crt").exists():
+        return ""
+    own = path.read_text("ascii")
+    if isinstance(published, str) and published != own:
+        with suppress(programs.StepError):
+            if len({_openssl("x509", "-noout", "-pubkey", stdin=x) for x in (own, published)}) == 1:
+                return published
+    return own
 
 
 def _derive_authority(server: Server) -> str:

@@ -48,9 +48,9 @@ def _try_settings(server: Server, former: Options) -> dict[str, Any]:
     values |= {name: str(floored[name]) for name in floored.keys() & values.keys()}
     before = {name: old.get(name, "") for name in values} | _running(server, values)
     restart = [name for name, value in values.items() if value != before[name]]
+    defaults = configuration.default_limits(server.data)
     lowers = any(
-        int(values[name])
-        < (int(before[name]) if before[name].isdecimal() else configuration.LIMITS[name].default)
+        int(values[name]) < (int(before[name]) if before[name].isdecimal() else defaults[name])
         for name in restart
         if name in configuration.LIMITS
     )

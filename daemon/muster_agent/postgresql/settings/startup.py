@@ -13,7 +13,7 @@ from muster_agent.postgresql import selinux
 from muster_agent.postgresql.directory import damage
 from muster_agent.postgresql.programs import StepError, as_postgres, log, output
 from muster_agent.postgresql.server import Server
-from muster_agent.postgresql.settings import configuration, trial
+from muster_agent.postgresql.settings import configuration, overrides, trial
 from muster_common import atomic_files
 from muster_common.postgresql import settings as postgresql_settings
 from muster_common.postgresql.options import STARTED, Options
@@ -98,7 +98,7 @@ def start(server: Server, *, reads_archive: bool, as_primary: bool = False) -> N
         with suppress(OSError):
             remember(server, fingerprint=fingerprint(server.options))
     configuration.write_access(server)
-    configuration.remove_overrides(server)
+    overrides.enforce(server)
 
     def attempt(settings: Settings) -> StepError | None:
         given = configuration.effective(
@@ -181,13 +181,14 @@ def is_below_limits(server: Server) -> bool:
     )
 
 
-def lower_initial_limits(server: Server, data: Path) -> None:
-    """Record the wanted limits in a database that initdb has just created with its own.
+def prepare_new_database(server: Server, data: Path) -> None:
+    """Require TLS in a database that initdb has just created, and record the wanted limits.
 
     Its first start is that of a standby, which needs at least the recorded ones.
     """
+    configuration.require_tls(data)
     wanted = configuration.wanted_limits(dict(server.options.settings), ())
-    lower = (name for name in wanted if wanted[name] < configuration.LIMITS[name].default)
+    lower = (name for name in wanted if wanted[name] < configuration.default_limits(data)[name])
     if options := [f"--{name}={wanted[name]}" for name in lower]:
         single = [
             str(server.program("postgres")),
@@ -199,6 +200,9 @@ def lower_initial_limits(server: Server, data: Path) -> None:
         ]
         with suppress(StepError):  # the trial names an invalid value
             output(as_postgres(single, 120))
+
+
+lower_initial_limits = prepare_new_database
 
 
 def remember(server: Server, **changes: Any) -> Memory:

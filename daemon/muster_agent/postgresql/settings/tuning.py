@@ -33,10 +33,7 @@ _SOON, _HELD, _SETTLED, _AFTER_FAILURE = 0.0, 10.0, 60.0, 300.0
 _SHUTDOWN, _REACTION, _RETURN = 60.0, 30.0, 120.0
 # Reading pg_file_settings sets pending_restart, even if the session began before the signal.
 _RUNNING = """SELECT count(*) FROM pg_file_settings;
-SELECT 'pending', lower(name) FROM pg_settings WHERE pending_restart;
-SELECT 'overridden', lower(ours.name) FROM pg_file_settings AS ours JOIN pg_file_settings AS theirs
-ON lower(ours.name) = lower(theirs.name) AND theirs.sourcefile LIKE '%/postgresql.auto.conf'
-WHERE ours.sourcefile = current_setting('config_file') AND ours.setting <> theirs.setting"""
+SELECT 'pending', lower(name) FROM pg_settings WHERE pending_restart"""
 _STREAMING = "SELECT application_name FROM pg_stat_replication WHERE state = 'streaming'"
 
 
@@ -128,14 +125,13 @@ class Tuning:
             log(f"{server.resource}: reloading the settings")
         configuration.load(server, "postgresql.conf", has_changed=has_changed)
         found = {tuple(row) for row in server.query(_RUNNING)}
-        # A restart that only ALTER SYSTEM has made pending is the administrator's to do.
+        # A restart that only postgresql.auto.conf has made pending is the administrator's to do.
         changed = postgresql_settings.changed(started, effective)
         pending = [name for name in changed if ("pending", name) in found]
         if not pending:
             limits = sorted({*memory.limits, *(configuration.LIMITS.keys() & self._wanted.keys())})
             startup.remember(server, good=self._wanted, limits=limits)
-            overridden = [name for name in self._wanted if ("overridden", name) in found]
-            return self._settled(view, record, memory, effective, overridden)
+            return self._settled(view, record, memory, effective)
         names = ", ".join(pending)
         follows_limits = not is_primary and {*pending} <= configuration.LIMITS.keys()
         if not (memory.has_changed or follows_limits):
@@ -146,23 +142,16 @@ class Tuning:
         )
 
     def _settled(
-        self,
-        view: View,
-        record: Record,
-        memory: startup.Memory,
-        effective: Settings,
-        overridden: list[str],
+        self, view: View, record: Record, memory: startup.Memory, effective: Settings
     ) -> float:
-        limits = configuration.wanted_limits(self._wanted, memory.limits)
+        former = configuration.former_limits(self._server, memory.limits)
+        limits = configuration.wanted_limits(self._wanted, former)
         if kept := [name for name, value in limits.items() if effective[name] != str(value)]:
             why = f"{record.primary} must lower {', '.join(kept)} first"
             under_way = {Stage.UNHEARD, Stage.PENDING, Stage.RESTARTING}
             if self._stages(view).get(record.primary) in under_way:
                 return self._publish(Stage.READY, messages.SETTINGS_APPLYING, why)
             return self._publish(Stage.READY, messages.SETTINGS_DIFFER, why, _HELD)
-        if overridden:
-            why = f"ALTER SYSTEM overrides {', '.join(overridden)}"
-            return self._publish(Stage.CURRENT, messages.SETTINGS_DIFFER, why, _SETTLED)
         return self._publish(Stage.CURRENT, None, "", _SETTLED)
 
     # --- restarts ---

@@ -15,10 +15,10 @@ from greenlet import getcurrent
 from muster_agent.postgresql import actions, processes, programs, selinux, server, upkeep
 from muster_agent.postgresql.directory import replaced, storage
 from muster_agent.postgresql.programs import StepError
-from muster_agent.postgresql.replication import prefix, wal_end
+from muster_agent.postgresql.replication import discarded, prefix, wal_end
 from muster_agent.postgresql.rules import Position
 from muster_agent.postgresql.runtime import Runtime
-from muster_agent.postgresql.settings import configuration, startup, tuning
+from muster_agent.postgresql.settings import configuration, overrides, startup, tuning
 from muster_common import atomic_files
 from muster_common.errors import AgentError
 from muster_common.postgresql.options import NO_SECRET, Options
@@ -320,7 +320,11 @@ _PATCHES = (
     *restores.PATCHES,
     # These have tests of their own, and decide nothing about the data.
     (actions.Instance, "_require_software", _do_nothing),
+    (actions.Instance, "_remove_overrides", _do_nothing),
+    (configuration, "require_tls", _do_nothing),
     (configuration, "write_certificates", _do_nothing),
+    (discarded, "note", _do_nothing),
+    (overrides, "enforce", _do_nothing),
     (startup, "refusal", _do_nothing),
     (tuning.activity, "of_status", lambda _: ()),
     (upkeep, "run", lambda *_, **__: float("inf")),
