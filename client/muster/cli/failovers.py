@@ -35,9 +35,28 @@ def moving(move: Move, show: Show = lambda _line: None) -> Iterator[None]:
         )
         for words in commands:
             cluster_change.run(words, show)
+        if move.holds:
+            last_copy.release(move.holds.__contains__, show)
         yield
     finally:
         cluster_change.run(cluster_change.clear_move(move.constraint), show)
+
+
+def release(context: Context, move: Move, timeout: float, *, accepted: bool) -> None:
+    """Start a service that waits for the node with its files without them. musterd has no part.
+
+    Raises:
+        ClientError: the loss is not `accepted`, or the service does not start.
+    """
+    if move.left_behind is not None:
+        last_copy.refuse(move.left_behind, accepted=accepted, warn=context.complain)
+    if move.to:
+        with moving(move, context.say):
+            node = moves.await_start(move, timeout)
+    else:
+        last_copy.release(move.holds.__contains__, context.say)
+        node = moves.await_start(move, timeout)
+    context.say(f"{move.resource} runs on {node}")
 
 
 def fence_test(context: Context, node: Trusted, *, accepted: bool = False) -> Document:

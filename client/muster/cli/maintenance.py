@@ -55,6 +55,8 @@ def begin(context: Context, options: argparse.Namespace, work: Work, target: Tru
         if work is Work.STANDBY:
             accepted = options.accept_data_loss
             last_copy.check(last_copy.STANDBY, [member], accepted=accepted, warn=context.complain)
+            if accepted:
+                last_copy.release(lambda hold: hold.node == member, context.say)
         for words in cluster_change.commands(work, member):
             cluster_change.run(words, context.say)
         if work is Work.STANDBY:

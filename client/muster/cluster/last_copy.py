@@ -4,13 +4,15 @@ The helper judges, from its own read of the cluster (`safety.last_copy`). It jud
 each later step, so an administrator's override is recorded on the node.
 """
 
+import time
 from collections.abc import Callable, Sequence
 
 from muster.cluster import cluster_change, names, root_helper
-from muster.cluster.trusted import Trusted
+from muster.cluster.trusted import Command, Trusted
 from muster.errors import ClientError
 from muster_common.messages.message import Problem
 from muster_common.pacemaker import attributes
+from muster_common.safety import only_copy
 
 OPTION = "--accept-data-loss"
 LEAVE, STANDBY, REBOOT = Trusted("leave"), Trusted("standby"), Trusted("reboot")
@@ -73,6 +75,17 @@ def authorize(
         return
     for node in nodes:
         cluster_change.run(cluster_change.accept_loss(node, request))
+    if request == LEAVE:  # the node may be stopped at once, or be gone already
+        release(lambda hold: hold.node in nodes and not hold.is_lost)
+
+
+def release(
+    is_chosen: Callable[[only_copy.Hold], bool], show: cluster_change.Show = lambda _line: None
+) -> None:
+    """Let services start without the files that hold them on a node. Raises ClientError."""
+    cib = names.cib()
+    for words in only_copy.release(cib, filter(is_chosen, only_copy.read(cib)), time.time()):
+        cluster_change.run(Command([*words]), show)
 
 
 def withdraw(request: Trusted, nodes: Sequence[Trusted]) -> None:

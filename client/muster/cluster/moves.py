@@ -6,20 +6,19 @@ and the constraint of an earlier move.
 
 import re
 from collections.abc import Callable, Iterator
-from copy import deepcopy
 from dataclasses import dataclass, replace
 from datetime import datetime
 from xml.etree.ElementTree import Element
 
 from muster.cluster import names
-from muster.cluster.programs import pacemaker
+from muster.cluster.programs import SECONDS, pacemaker
 from muster.cluster.trusted import Trusted
 from muster.errors import ClientError
 from muster_common.messages.message import Problem
-from muster_common.pacemaker import cib_reader, crm_mon
+from muster_common.pacemaker import cib_reader, crm_mon, live
 from muster_common.pacemaker.placement import read_placement
 from muster_common.pacemaker.transition import Action
-from muster_common.safety import local_data, moves
+from muster_common.safety import local_data, moves, only_copy
 
 
 @dataclass(frozen=True)
@@ -35,6 +34,7 @@ class Move:
         promotions: each resource that would be promoted, with the node. The move's constraint
             outweighs a negative promotion score, also through a colocation.
         left_behind: why a service that moves would lose its data.
+        holds: those that keep such services on their node.
     """
 
     resource: Trusted
@@ -44,6 +44,7 @@ class Move:
     primitives: frozenset[str]
     promotions: tuple[tuple[Trusted, Trusted], ...] = ()
     left_behind: Problem | None = None
+    holds: tuple[only_copy.Hold, ...] = ()
 
     @property
     def constraint(self) -> Trusted:
@@ -68,7 +69,9 @@ def prepare(resource: Trusted, to: Trusted, now: float, warn: Callable[[str], ob
     """
     cib, status = pacemaker().cib(), pacemaker().status()
     move = _resolved(cib, status, resource, to)
-    moving = deepcopy(cib)
+    related = _related(cib, move)[0]
+    holds = [x for x in only_copy.read(cib) if x.node == move.source and x.resource in related]
+    moving = only_copy.without(cib, holds)
     _make_way(moving, move, now)
     actions: list[Action] = []
     try:
@@ -85,11 +88,56 @@ def prepare(resource: Trusted, to: Trusted, now: float, warn: Callable[[str], ob
         promotions = [(resource, to)]
     # Without a simulation, at least the resource itself leaves.
     leaving = actions or [Action("move", name, move.source, to or "?") for name in move.primitives]
+    holds = [x for x in holds if local_data.leaves(x.resource, x.node, leaving)]
+    left_behind = local_data.move_objection(local_data.read(cib), leaving)
     return replace(
         move,
         promotions=tuple((Trusted(a), Trusted(b)) for a, b in promotions),
-        left_behind=local_data.move_objection(local_data.read(cib), leaving),
+        left_behind=left_behind or next(map(only_copy.describe_move, holds), None),
+        holds=tuple(holds),
     )
+
+
+def prepare_release(resource: Trusted, to: Trusted, now: float) -> Move | None:
+    """Return the move of a service that waits for the node with its files; None for any other.
+
+    Raises:
+        ClientError: the destination is no node, or a constraint would be deleted.
+    """
+    cib = pacemaker().cib()
+    parts = cib.iterfind("configuration/resources//*")
+    named = (x for each in parts if each.get("id") == resource for x in each.iter("primitive"))
+    primitives = {each.get("id", "") for each in named}
+    own = (each for each in only_copy.read(cib) if each.resource in primitives)
+    if not (holds := tuple(each for each in own if not only_copy.is_running(cib, each))):
+        return None
+    move = Move(
+        resource,
+        names.node(to, cib) if to else to,
+        holds[0].node,
+        promoted=False,
+        primitives=frozenset(each.resource for each in holds),
+        left_behind=only_copy.describe_move(holds[0]),
+        holds=holds,
+    )
+    if to:
+        _make_way(cib, move, now)
+    return move
+
+
+def await_start(move: Move, seconds: float) -> str:
+    """Return the node on which a released service starts. Raises ClientError if it does not."""
+    pacemaker(seconds + SECONDS).attempt(live.wait_for_idle(max(seconds, 1)))
+    started = (each for each in crm_mon.resources(pacemaker().status()) if each.role == "Started")
+    places = {each.id: each.nodes[0] for each in started if each.nodes and not each.failed}
+    nodes = {places.get(name, "") for name in move.primitives}
+    if "" in nodes or (move.to and nodes != {move.to}):
+        raise ClientError(
+            f"{move.resource} no longer waits for {move.source}, but does not run"
+            + (f" on {move.to}" if move.to else ""),
+            fix="muster status",
+        )
+    return min(nodes)
 
 
 def _resolved(cib: Element, status: Element, resource: Trusted, to: Trusted) -> Move:

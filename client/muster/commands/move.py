@@ -5,9 +5,9 @@ import argparse
 from muster.cli import failovers, maintenance, remote_options
 from muster.cli.context import Context, require_root
 from muster.cli.operation import follow
-from muster.cluster import names, watch_file
+from muster.cluster import moves, names, watch_file
 from muster.cluster.trusted import NOTHING
-from muster_api.constants import Work
+from muster_api.constants import Exit, Work
 from muster_api.json_fields import Document, rows, text
 
 PROMOTED = "Promoted"
@@ -19,7 +19,10 @@ EXAMPLE = """example, on any member:
 Without NODE, Pacemaker chooses. The command ends when the service and its
 addresses run there. It then removes its own constraint; all others stay. A
 move is refused if a constraint would keep the resource from NODE, or bring it
-back, and if it would leave data behind or promote an outdated replica."""
+back, and if it would leave data behind or promote an outdated replica.
+
+With --accept-data-loss it also starts a service that waits for the node with
+the only copy of its data. The service then lacks that data."""
 
 
 def configure(parser: argparse.ArgumentParser) -> None:
@@ -41,6 +44,9 @@ def run(options: argparse.Namespace, context: Context) -> int:
         return operations.Cluster("move", options, context).forward(words)
     require_root("change the cluster")
     named = names.group_of_address(options.resource)
+    if waiting := moves.prepare_release(named, options.node, context.wall()):
+        failovers.release(context, waiting, options.timeout, accepted=options.accept_data_loss)
+        return Exit.OK
     watch_file.await_current()
     operation = context.client.maintain(Work.MOVE, named, options.node)
     with maintenance.noting_refusal(context, operation):

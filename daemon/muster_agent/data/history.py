@@ -1,5 +1,6 @@
 """Which node has the files of a service from before it had a shared directory."""
 
+import time
 from collections.abc import Collection
 from contextlib import suppress
 from pathlib import Path, PurePath
@@ -9,7 +10,7 @@ from muster_agent.cluster import TOOLS
 from muster_common import process
 from muster_common.model.reports.local_data import OF_MOUNTS, LocalData
 from muster_common.pacemaker import live
-from muster_common.safety import local_data
+from muster_common.safety import local_data, only_copy
 
 _TIMEOUT = 30.0  # seconds
 
@@ -55,8 +56,11 @@ def choose_source(root: ElementTree.Element, directory: Path, last: str) -> str:
     """Return the node for the first copy, given the `last_node`.
 
     A supervisor's report counts first: Pacemaker forgets what a node has run when that reboots. But
-    the service does not wait for a node that is offline; that one keeps its report.
+    only a service that is held waits for a node that is offline; that one keeps its report.
     """
+    for hold in only_copy.read(root):
+        if not hold.is_lost and any(_overlaps(directory, each) for each in hold.directories):
+            return hold.node
     states = root.iterfind("status/node_state")
     online = {each.get("uname") for each in states if each.get("join") == "member"}
     marks = [each for each in _list_marks(root, directory) if each.node in online]
@@ -67,10 +71,18 @@ def choose_source(root: ElementTree.Element, directory: Path, last: str) -> str:
 def withdraw_reports(node: str, directory: Path) -> None:
     """Remove a node's reports about the files that it has copied. A failure leaves a finding."""
     with suppress(OSError):
-        for mark in _list_marks(cib(), directory):
-            if mark.node == node:
-                tool, *arguments = live.set_attribute(node, mark.name, None)
-                process.run([f"{TOOLS}/{tool}", *arguments], timeout=_TIMEOUT)
+        root = cib()
+        copied = [each for each in _list_marks(root, directory) if each.node == node]
+        kept = [each for each in local_data.read(root) if each.node == node and each not in copied]
+        for tool, *arguments in (
+            *(only_copy.follow(root, node, kept, time.time()) if copied else ()),
+            *(live.set_attribute(node, each.name, None) for each in copied),
+        ):
+            process.run([f"{TOOLS}/{tool}", *arguments], timeout=_TIMEOUT)
+
+
+def _overlaps(directory: Path, other: str) -> bool:
+    return directory.is_relative_to(other) or PurePath(other).is_relative_to(directory)
 
 
 def _list_marks(root: ElementTree.Element, directory: Path) -> list[LocalData]:

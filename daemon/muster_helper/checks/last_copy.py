@@ -1,6 +1,7 @@
 """Applies `muster_common.safety.last_copy` to root's own read of the cluster."""
 
 import re
+import time
 from collections.abc import Callable, Sequence
 
 from muster_common.errors import HelperError
@@ -8,12 +9,12 @@ from muster_common.messages.cluster.last_copy import COPIES_UNKNOWN
 from muster_common.messages.message import Problem
 from muster_common.model.placement import NodeCondition
 from muster_common.model.reboot_mark import RebootMark
-from muster_common.pacemaker import replica_configuration
+from muster_common.pacemaker import live, replica_configuration
 from muster_common.pacemaker.attributes import ACCEPTS_LOSS
 from muster_common.pacemaker.crm_mon import is_quorate
 from muster_common.pacemaker.placement import node_states, read_placement, remote_states
 from muster_common.replicas.model import ReplicaSet
-from muster_common.safety import last_copy, local_data, moves
+from muster_common.safety import last_copy, local_data, moves, only_copy
 from muster_common.safety.last_copy import Request
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import cib, pcs_cluster
@@ -21,10 +22,13 @@ from muster_helper.system import terminated
 from muster_spec.spec.schema import INSTANCE_ID
 
 Resolver = Callable[[str], tuple[str, str]]
+_TIMEOUT = 30.0  # seconds for a write of the CIB
 
 
 def require_for_step(found: Snapshot, node: str, request: Request, instance_id: str = "") -> None:
     """Hold a step back while a node's data is needed, unless an administrator accepts the loss.
+
+    That also releases the services that the node holds, or the step would leave them stopped.
 
     Args:
         found: a snapshot of a member.
@@ -37,13 +41,17 @@ def require_for_step(found: Snapshot, node: str, request: Request, instance_id: 
     """
     if _accepted(found, node) != request:
         _raise(_objection(found, node, request, instance_id))
+    else:
+        _release(found, node)
 
 
 def require_for_drain(found: Snapshot, node: str, mark: RebootMark) -> None:
-    """Hold a planned interruption back while a node's data is needed. Raises HelperError."""
+    """Like `require_for_step`, for a planned interruption. Raises HelperError."""
     is_event, accepted = bool(mark.event), _accepted(found, node)
     if held := last_copy.drain_request(node, is_event=is_event, accepted=accepted):
-        _raise(_copy_objection(found, node, *held))
+        _raise(_copy_objection(found, node, *held, is_event=is_event))
+    else:
+        _release(found, node)
 
 
 def withdraw_override(found: Snapshot, node: str, request: Request) -> None:
@@ -67,14 +75,14 @@ def require_for_command(
         HelperError: the data of one is needed, or this node cannot tell.
     """
     try:
-        live, has_quorum = found.cib, is_quorate(found.cluster)
+        root, has_quorum = found.cib, is_quorate(found.cluster)
     except HelperError:  # Pacemaker does not run here
         stored = found.host.read(found.host.paths.cib)
         if stored is None:
             return
-        live, has_quorum = cib.parse(stored), False
-    marked = {mark.resource for mark in local_data.read(live) if mark.is_error}
-    needed = ", ".join(sorted({*replica_configuration.promotable(live), *marked}))
+        root, has_quorum = cib.parse(stored), False
+    marked = {mark.resource for mark in local_data.read(root)}
+    needed = ", ".join(sorted({*replica_configuration.promotable(root), *marked}))
     if not needed:
         return
     if not has_quorum:
@@ -98,11 +106,18 @@ def _objection(found: Snapshot, node: str, request: Request, instance_id: str) -
 
 
 def _copy_objection(
-    found: Snapshot, node: str, request: Request, command: str = ""
+    found: Snapshot, node: str, request: Request, command: str = "", *, is_event: bool = False
 ) -> Problem | None:
-    marks, resources = local_data.read(found.cib), read_placement(found.cluster).resources
+    marks = local_data.for_drain(local_data.read(found.cib), is_event=is_event)
+    resources = read_placement(found.cluster).resources
     replicated = last_copy.objection(_replicas(found), node, request, command)
     return replicated or local_data.objection(marks, resources, node, request, command)
+
+
+def _release(found: Snapshot, node: str) -> None:
+    holds = (each for each in only_copy.read(found.cib) if each.node == node and not each.is_lost)
+    for command in only_copy.release(found.cib, holds, time.time()):
+        live.Tools(found.host.run, _TIMEOUT).run(command)
 
 
 def _replicas(found: Snapshot) -> tuple[ReplicaSet, ...]:

@@ -19,7 +19,7 @@ from muster_common.pacemaker import cluster_state, live
 from muster_common.pacemaker.attributes import LEAVES, TAKEOVER
 from muster_common.pacemaker.placement import services
 from muster_common.pacemaker.transition import Action
-from muster_common.safety import holds, local_data, moves, pinned
+from muster_common.safety import holds, local_data, moves, only_copy, pinned
 from muster_common.safety.last_copy import Request
 from muster_helper.checks import last_copy, preconditions
 from muster_helper.checks.guards import own_spec, refuse, unless_of_cluster, unless_running
@@ -151,7 +151,11 @@ def _feasible_moves(
     Left out are those that follow another, cannot go there, would come back, would stop some
     service, or have an administrator's constraint that the move would delete.
     """
-    scheduler, planned = _scheduler(found.host, source), found.cib
+    scheduler = _scheduler(found.host, source)
+    # With its hold, a service would count as one that cannot move, and the roll would go on.
+    planned = only_copy.without(
+        found.cib, (x for x in only_copy.read(found.cib) if x.node == source)
+    )
     own = sorted(services(cluster.resources), key=lambda one: not one.clone)
     tops = {one.clone or one.group or one.id: one for one in own if one.node == source != node}
     accepted: tuple[Action, ...] = ()

@@ -30,15 +30,18 @@ def drain_objection(state: NodeState, node: str) -> Problem | None:
         return None
     is_event, accepted = bool(mark.event), cluster.accepts_loss.get(node, "")
     held = last_copy.drain_request(node, is_event=is_event, accepted=accepted)
-    return _as_warning(judge(state, node, *held)) if held else None
+    return _as_warning(judge(state, node, *held, is_event=is_event)) if held else None
 
 
-def judge(state: NodeState, node: str, request: Request, command: str = "") -> Problem | None:
+def judge(
+    state: NodeState, node: str, request: Request, command: str = "", *, is_event: bool = False
+) -> Problem | None:
     """Return why a node's replica or its own files are needed, whatever has been overridden."""
     problem, cluster = last_copy.objection(confirmed(state), node, request, command), state.cluster
     if problem is not None or cluster is None:
         return problem
-    return local_data.objection(list_local_data(state), cluster.resources, node, request, command)
+    marks = local_data.for_drain(list_local_data(state), is_event=is_event)
+    return local_data.objection(marks, cluster.resources, node, request, command)
 
 
 def list_local_data(state: NodeState) -> tuple[LocalData, ...]:

@@ -52,3 +52,19 @@ REPLACEMENT_NEEDS_COPY = Message(
     " modify-instance-attribute --instance-id {instance} --instance-type TYPE`. If it can never"
     " start, take snapshots of its volumes; then terminate it, which deletes its root volume",
 )
+_RELEASE = "To start it without that data, run `sudo muster move {resource} --accept-data-loss`"
+AWAITS_NODE = Message(
+    "data-awaits-node",
+    "{resource} waits for {node}, which has the only copy of its data",
+    "on another node it would serve empty or old files",
+    "bring {node} back into service, or repair {resource} there; it then starts by itself. "
+    + _RELEASE,
+)
+NODE_REMOVED = Message(
+    "data-node-removed",
+    "{resource} is kept stopped, because the only copy of its data was on the former member {node}",
+    "on another node it would serve empty or old files",
+    "recover its files from that node's volume (docs/reference/deleted-data.md) or from a backup,"
+    " and put them on another node. Then run `sudo muster move {resource} NODE"
+    " --accept-data-loss`. " + _RELEASE,
+)

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from urllib.parse import unquote
 
 from muster_common.host import agent_programs
+from muster_common.messages.cluster import last_copy
 from muster_common.messages.cluster import successors as messages
 from muster_common.messages.message import Problem, abbreviate
 from muster_common.model.cluster import ClusterState
@@ -11,11 +12,13 @@ from muster_common.model.placement import ClusterNode, NodeCondition
 from muster_common.model.reports import refusals
 from muster_common.model.reports.readiness import Lack
 from muster_common.model.reports.unit_reports import Report
+from muster_common.safety import only_copy
 
 
 def findings(cluster: ClusterState) -> Iterator[Problem]:
     """Yield the services without a successor, and what each node lacks."""
     yield from map(refusals.describe, cluster.refusals)
+    yield from _find_waiting(cluster)
     if not (cluster.lacks or cluster.stranded):
         return
     running = {(each.id.partition(":")[0], each.node) for each in cluster.resources}
@@ -41,6 +44,15 @@ def findings(cluster: ClusterState) -> Iterator[Problem]:
         resources = abbreviate([each.unit for each in reports])
         yield message(node=node, resources=resources, lack=lack, advice=advice)
     yield from _missing_programs(cluster)
+
+
+def _find_waiting(cluster: ClusterState) -> Iterator[Problem]:
+    """Yield the services that only the node with their files may start."""
+    for hold in only_copy.of_bans(cluster.placement.bans, [each.name for each in cluster.nodes]):
+        if hold.is_lost:
+            yield last_copy.NODE_REMOVED(resource=hold.resource, node=hold.node)
+        elif hold.node not in cluster.online or not _runs_on(cluster, hold.resource, hold.node):
+            yield last_copy.AWAITS_NODE(resource=hold.resource, node=hold.node)
 
 
 def _missing_programs(cluster: ClusterState) -> Iterator[Problem]:

@@ -172,7 +172,7 @@ def save_cib(kind):
 def report_data(kind):
     duty = DataWatch(ScriptedHost(Mock()))
     duty.seen = seen = observation(kind)
-    duty._tools = Mock(status=lambda: seen.status)
+    duty._tools = Mock(status=lambda: seen.status, cib=lambda **_: XML("<cib/>"))
     mark = LocalData(OWN, "db", Cause.DATABASE, "/var/lib/db", "/var/lib/db/file", 1)
     duty._publish(OWN, {}, {mark.name: mark})
     return duty._tools.run.called
