@@ -38,6 +38,7 @@ LAYERS = {
         pacemaker
         pacemaker.live
         safety pacemaker.pcs_patch pacemaker.status_writes records
+        imds_guard
     """,
     "muster_spec": """
         shapes
@@ -48,7 +49,7 @@ LAYERS = {
         tables
         plan storage
         known_services zone_loss
-        host_loss
+        host_loss left_behind
     """,
     "musterd": """
         election preflight security
@@ -79,7 +80,7 @@ LAYERS = {
     """,
     "muster_agent": """
         ocf
-        cluster ec2 disabled_data optional_work
+        cluster ec2 disabled_data optional_work role_access
         fence postgresql
         handover
         address balancer data service unmount watchdog
@@ -94,7 +95,7 @@ LAYERS = {
         rules host view_doubt
         readers store duty
         takeover addresses retry units readiness observer disks
-        duties
+        duties guard
         loop
         service
     """,
@@ -139,7 +140,7 @@ LAYERS = {
         image history rotation backup jobs
         report workstation
         data
-        drill
+        drill module_steps
         commands
         __main__
     """,
