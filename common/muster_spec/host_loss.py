@@ -3,14 +3,14 @@
 from muster_common.messages.cloud import host_loss as messages
 from muster_common.messages.message import Problem, Severity
 from muster_spec.spec.schema import Spec
-from muster_spec.tables.fencing import commits, watchdog
+from muster_spec.tables.fencing import commits
 from muster_spec.zone_loss import Layout, Survival, find_commit_obstacles, list_foreign_agents
 
 _ANSWERS = {Severity.OK: Survival.YES, Severity.UNPROVEN: Survival.UNKNOWN}
 
 
 def verdict(spec: Spec, layout: Layout) -> Problem:
-    """Return how the cluster fails over if EC2 does not stop the instance, or what to change."""
+    """Return how the cluster fails over if EC2 does not stop the instance, or why it waits."""
     if not (obstacles := find_commit_obstacles(spec, layout)):
         return messages.COMMITS_FENCED()
     if spec.fencing.has_fallback:
@@ -20,15 +20,7 @@ def verdict(spec: Spec, layout: Layout) -> Problem:
         return messages.AGENT_DECIDES(agents=", ".join(foreign))
     if commits.has_database(spec):
         return messages.DATABASE_UNCOVERED(obstacles=", and ".join(obstacles))
-    return _advise_fallback(spec)
-
-
-def _advise_fallback(spec: Spec) -> Problem:
-    if spec.shared_disk:
-        return messages.DISK_NEEDS_STOP()
-    if conflicts := [each.params["what"] for each in watchdog.refusals(spec)]:
-        return messages.FALLBACK_EXCLUDED(conflicts=" and ".join(conflicts))
-    return messages.NEEDS_FALLBACK()
+    return messages.DISK_NEEDS_STOP() if spec.shared_disk else messages.NEEDS_STOP()
 
 
 def as_document(found: Problem) -> dict[str, str]:

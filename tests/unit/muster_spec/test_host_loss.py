@@ -32,18 +32,25 @@ def check(text, size=3):
         (DATABASE + "options = { min_copies = 1 }", 3, "no", "min_copies"),
         (DATABASE + UNIT, 3, "no", "also run web"),
         (DATABASE + UNIT + FALLBACK, 3, "yes", "assuming"),
-        (UNIT, 3, "no", 'set fallback = "watchdog"'),
+        (UNIT, 3, "no", "nothing else proves"),
         (UNIT + FALLBACK, 3, "yes", "assuming"),
-        (UNIT, 2, "no", "size = 2"),
+        (UNIT, 2, "no", "nothing else proves"),
         (UNIT + DISK, 3, "no", "shared disk"),
-        (UNIT + '[fencing]\nagent = "fence_aws"', 3, "no", "unsafe with fence_aws"),
+        (UNIT + '[fencing]\nagent = "fence_aws"', 3, "no", "nothing else proves"),
         (UNIT + '[[stonith]]\nid = "x"\nagent = "fence_x"', 3, "unknown", "fence_x"),
     ],
 )
 def test_verdict_on_a_spec(text, size, answer, words):
     found = check(text, size).failed_host
-    assert (found["fails_over"], bool(found["fix"])) == (answer, answer == "no")
-    assert words in f"{found['what']} {found['fix']}"
+    assert (found["fails_over"], words in found["what"]) == (answer, True)
+    assert bool(found["fix"]) == (answer == "no" and DATABASE in text)
+
+
+@pytest.mark.parametrize("text", [UNIT, UNIT + DISK, DATABASE + UNIT])
+def test_watchdog_is_never_advised(text):
+    report = check(text)
+    said = (report.failed_host, report.problems, [each.as_document() for each in report.zones])
+    assert "watchdog" not in str(said)
 
 
 def test_running_configuration_overrules_a_covered_spec():

@@ -11,7 +11,8 @@ COMMITS_FENCED = Message(
 )
 WATCHDOG_RESETS = Message(
     "host-loss-watchdog",
-    "fails over without EC2's stop, assuming that its watchdog has reset it",
+    "fails over without EC2's stop, assuming that its watchdog has reset it;"
+    " if not, two nodes can serve at once",
     severity=Severity.OK,
 )
 WATCHDOG_UNARMED = Message(
@@ -28,25 +29,14 @@ DATABASE_UNCOVERED = Message(
     "change that (docs/reference/commit-fence.md)",
     Severity.WARNING,
 )
-NEEDS_FALLBACK = Message(
-    "host-loss-needs-fallback",
+NEEDS_STOP = Message(
+    "host-loss-needs-stop",
     _WAITS,
-    fix='set fallback = "watchdog" in [fencing] (risks: docs/zone-loss.md)',
+    "nothing else proves that its service has ended",
     severity=Severity.WARNING,
 )
-FALLBACK_EXCLUDED = Message(
-    "host-loss-fallback-excluded",
-    _WAITS,
-    "the watchdog fallback is unsafe with {conflicts}",
-    'change that, and set fallback = "watchdog" in [fencing] (docs/zone-loss.md)',
-    Severity.WARNING,
-)
 DISK_NEEDS_STOP = Message(
-    "host-loss-shared-disk",
-    _WAITS,
-    "it could write to the shared disk",
-    "use replication, or EFS for plain files, with the watchdog fallback (docs/zone-loss.md)",
-    Severity.WARNING,
+    "host-loss-shared-disk", _WAITS, "it could write to the shared disk", severity=Severity.WARNING
 )
 AGENT_DECIDES = Message(
     "host-loss-fence-unknown",

@@ -118,7 +118,6 @@ BALANCER_IN_DOUBT = Message(
 NO_FALLBACK = Message(
     "zone-loss-fallback",
     "a fence waits until EC2 has stopped the instance, which a lost zone may not do",
-    fix='with three or more members, set fallback = "watchdog" in [fencing]',
     severity=_MISSING,
 )
 UNARMED = Message(
