@@ -20,7 +20,9 @@ pytestmark = [
     pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("dnf"), reason="needs root and dnf"),
 ]
 
-PGDG, EPEL = "download.postgresql.org/pub/repos/yum", "dl.fedoraproject.org/pub/epel"
+PGDG = "download.postgresql.org/pub/repos/yum"
+# A release -> its folder in that repository.
+FOLDERS = {"8.10": "8", "9.4": "9", "9.6": "9.6", "9.8": "9.8", "10.2": "10.2"}
 
 
 def build_server(folder, major):
@@ -46,28 +48,35 @@ def mirror(tmp_path_factory):
         )
     signer = Signer(top / "key", "rsa2048")
     pgdg = {
-        "pgbackrest 2.57": "Requires: libssh2 postgresql-libs",
+        "pgbackrest 2.60": "Requires: pgdg-libssh2 postgresql-libs",
+        "pgdg-libssh2 1": "",
         "libpq5 18": "Provides: postgresql-libs\nObsoletes: libpq",
     }
-    for name, packages in {"pgdg": pgdg, "epel": {"libssh2 1": "", "libpq 99": ""}}.items():
-        signer.sign_packages(build(top / name, packages))
-        index(top / name)
+    signer.sign_packages(build(top / "pgdg", pgdg))
+    index(top / "pgdg")
     (top / "key.asc").write_text(signer.public_key())
     links = {f"{PGDG}/keys/PGDG-RPM-GPG-KEY-{'AARCH64-' * (MACHINE == 'aarch64')}RHEL": "key.asc"}
-    for major, branch in ((8, 8), (9, 9), (10, "10z")):
-        links[f"{PGDG}/common/redhat/rhel-{major}-{MACHINE}"] = "pgdg"
-        links[f"{EPEL}/{branch}/Everything/{MACHINE}"] = "epel"
-        links[f"{EPEL}/RPM-GPG-KEY-EPEL-{major}"] = "key.asc"
+    links |= {f"{PGDG}/common/redhat/rhel-{each}-{MACHINE}": "pgdg" for each in FOLDERS.values()}
     for link, target in links.items():
         (top / link).parent.mkdir(parents=True, exist_ok=True)
         (top / link).symlink_to(top / target)
     return top
 
 
-def set_up(system, mirror, code=0, **options):
-    script = postgresql("db", **options).rhel.script.decode()
+def set_up(system, mirror, code=0, *, has_archive=False):
+    script = postgresql("db", has_archive=has_archive).rhel.script.decode()
     script = re.sub("/(?=etc/|var/)", f"{system.root}/", script)
     return system.run(script.replace("https://", f"file://{mirror}/"), code)
+
+
+def name_release(system, release):
+    """Also set the variables that dnf has from 9.7 on, and Debian's lacks."""
+    (system.root / "etc/os-release").write_text(f'VERSION_ID="{release}"\n')
+    major, minor = map(int, release.split("."))
+    if (major, minor) >= (9, 7):
+        (folder := system.root / "etc/dnf/vars").mkdir(parents=True)
+        (folder / "releasever_major").write_text(f"{major}\n")
+        (folder / "releasever_minor").write_text(f"{minor}\n")
 
 
 def list_versions(system):
@@ -75,16 +84,19 @@ def list_versions(system):
     return {installed.get(f"postgresql{part}") for part in ("", "-server", "-contrib")}
 
 
-@pytest.mark.parametrize("major", [8, 9, 10])
-def test_every_release_gets_version_16_and_only_pgbackrest_from_elsewhere(major, mirror, tmp_path):
-    system = System(tmp_path, major, mirror / str(major))
+@pytest.mark.parametrize("release", FOLDERS)
+def test_every_release_gets_16_and_only_pgbackrest_from_elsewhere(release, mirror, tmp_path):
+    major = release.partition(".")[0]
+    system = System(tmp_path, major, mirror / major)
+    name_release(system, release)
     set_up(system, mirror)
     assert list_versions(system) == {"16.1"}
     assert os.listdir(tmp_path / "etc/yum.repos.d") == ["rhel.repo"]
-    set_up(system, mirror, adds_repositories=True)
+    set_up(system, mirror, has_archive=True)
+    assert f"/rhel-{FOLDERS[release]}-{MACHINE}" in system.run("dnf repoinfo muster-pgdg")
     system.run("dnf --assumeyes upgrade")
     installed = system.list_installed()
-    assert (installed["pgbackrest"], installed["libpq"]) == ("2.57", "13")
+    assert (installed["pgbackrest"], installed["libpq"]) == ("2.60", "13")
     assert list_versions(system) == {"16.1"}
 
 
@@ -113,7 +125,8 @@ def test_only_an_unused_default_version_is_replaced(
 
 def test_unsigned_pgbackrest_fails_the_setup(mirror, tmp_path):
     system, other = System(tmp_path / "root", 10, mirror / "10"), tmp_path / "mirror"
-    build(folder := other / PGDG / f"common/redhat/rhel-10-{MACHINE}", {"pgbackrest 2.57": ""})
+    build(folder := other / PGDG / f"common/redhat/rhel-10.2-{MACHINE}", {"pgbackrest 2.60": ""})
+    name_release(system, "10.2")
     index(folder)
-    assert "not signed" in set_up(system, other, code=1, adds_repositories=True)
+    assert "not signed" in set_up(system, other, code=1, has_archive=True)
     assert "pgbackrest" not in system.list_installed()

@@ -17,6 +17,7 @@ from muster.display import zone_verdicts
 from muster.errors import ClientError, UsageError
 from muster.init import (
     account,
+    alarms,
     archive,
     base_system,
     contents,
@@ -48,13 +49,15 @@ _PLACEHOLDERS = Network(
 def configure(parser: argparse.ArgumentParser) -> None:
     """Declare the options."""
     parser.epilog = EXAMPLE
-    parser.usage = "%(prog)s UNIT|postgresql [FOLDER] [options]"
+    parser.usage = "%(prog)s UNIT|postgresql [--no-archive] [FOLDER] [options]"
     add = parser.add_argument
     # Only the usage shows these two, so that the help fits a screen.
     add("service", type=service_options.unit, metavar="SERVICE", help=argparse.SUPPRESS)
     add("folder", nargs="?", type=Path, metavar="FOLDER", help=argparse.SUPPRESS)
     add("--name", type=_matching(_NAME, "web"), help="of the cluster (default: the folder's)")
     service_options.declare(parser)
+    text = "gets the alarms, or `none` (required with data)"
+    add("--alarm-email", type=alarms.parse, action="extend", default=[], metavar="EMAIL", help=text)
     add("--survive-zone-loss", action="store_true", help="use a load balancer, watchdog and EFS")
     add("--package", type=Path, metavar="FILE", help="muster's .deb or .rpm, installed at boot")
     add(
@@ -109,6 +112,7 @@ def _write(
     draft = replace(draft, survives_zone_loss=survives)
     checking.use_libraries()
     service_options.require_valid(draft)  # before AWS is asked
+    draft = replace(draft, recipients=alarms.choose_recipients(options.alarm_email, service))
     zones = 1 if service.has_data and not survives else network.ZONES
     place, owner, region, shortage = _network(options, name, zones)
     _require_zones(place, zones, survives=survives)
@@ -130,7 +134,7 @@ def _write(
     notes = (*_notes(options, place, zones), *_database_notes(options, project))
     notes += (*_zone_notes(options, project), shortage, sharing, *account.list_notes(owner))
     directories = ", ".join(service_options.directories(options) or ())
-    _warn(options, project, context)
+    context.complain(*(f"warning: {each}" for each in service_options.warnings(options)))
     failed_host = service_options.check_spec(project).failed_host
     context.say(
         f"wrote {target}: muster.toml, main.tf, image.pkrvars.hcl, {script}"
@@ -141,7 +145,7 @@ def _write(
         * service.has_data,
         f"  network  {place.vpc}{f' in {region}' * bool(region)}: {', '.join(place.subnets)}",
         *cost.describe(project),
-        "  alarms   for outages, backups and disk space; they need your alarm_emails in main.tf",
+        alarms.describe(project.recipients),
         *(f"  {line}" for line in zone_verdicts.describe_host(failed_host)),
         *(f"  note: {each}" for each in notes if each),
         f"  next: tofu {chdir} init",
@@ -266,36 +270,30 @@ def _notes(options: argparse.Namespace, place: Network, zones: int) -> Iterator[
         yield "only Packer installs --packages and --script; with --package, each new node does"
     if any(each.protocol == ports.UDP for each in options.port):
         yield "over UDP, the service must answer from the floating address (docs/clients.md#udp)"
-    if not options.data and options.service not in {services.NGINX, services.POSTGRESQL}:
-        yield f"{options.service} leaves its files behind when it moves, unless --data names them"
 
 
 def _describe_system(options: argparse.Namespace, project: contents.Project) -> str:
     text = f"{project.base} on {project.architecture}"
     text += base_system.describe_alternative(options.base, project.package)
     may_differ = options.image or any(each.startswith("@postgresql:") for each in options.packages)
-    if project.is_rhel and project.service.has_archive and not may_differ:
+    if project.is_rhel and project.service.is_database and not may_differ:
         text += f", with PostgreSQL {rhel_postgresql.VERSION}"
     return text
 
 
 def _database_notes(options: argparse.Namespace, project: contents.Project) -> Iterator[str]:
-    if not project.service.has_archive:
+    if not project.service.is_database:
         return
     is_prebuilt = bool(options.image and not options.package)
     if project.bucket:
         needs = "; the image needs pgbackrest" * is_prebuilt
         yield f"the bucket {project.bucket} gets the backups and the WAL{needs}"
     else:
-        yield "no archive, so no restore to a point in time: RHEL needs --add-repositories for that"
+        yield "no archive, so no restore to a point in time"
+    if project.is_rhel and project.bucket:
+        yield "pgBackRest comes from postgresql.org's repository, which Red Hat does not support"
     if project.is_rhel and is_prebuilt:
         yield f"build the image with {contents.SCRIPT}, or `muster image blueprint --postgresql`"
-
-
-def _warn(options: argparse.Namespace, project: contents.Project, context: Context) -> None:
-    context.complain(*(f"warning: {each}" for each in service_options.warnings(options)))
-    for each in service_options.advice(project):
-        context.complain(f"warning: {each.what}", f"  why: {each.why}", f"  next: {each.fix}")
 
 
 def _zone_notes(options: argparse.Namespace, project: contents.Project) -> Iterator[str]:
@@ -318,7 +316,7 @@ def _zone_note(options: argparse.Namespace, project: contents.Project) -> str:
         return "the loss of a zone can stop the service: a load balancer cannot serve these ports"
     parts = ["a load balancer"] * bool(project.address)
     if options.service != services.POSTGRESQL:  # its standbys fence the old primary
-        parts.append("the watchdog fallback")
+        parts.append("the watchdog, which risks two writers (docs/zone-loss.md)")
     if not (lacks := " and ".join(parts)):
         return ""
     if project.service.has_data:
@@ -327,4 +325,4 @@ def _zone_note(options: argparse.Namespace, project: contents.Project) -> str:
                 "the loss of its zone stops the service: the disk is there, and EFS is unsuitable"
             )
         lacks = f"three zones, EFS, {lacks}"
-    return f"to survive the loss of a zone it needs {lacks}: --survive-zone-loss"
+    return f"the loss of a zone can stop the service; --survive-zone-loss adds {lacks}"

@@ -35,7 +35,7 @@ class Account:
     def key_inputs(self) -> dict[str, str]:
         """The module's inputs. The policy of a default EBS key may admit no other service."""
         if self.key:
-            return {f"{use}_key_arn": self.key for use in ("volume", "secret", "bucket")}
+            return {f"{use}_key_arn": self.key for use in ("volume", "secret", "bucket", "efs")}
         return {"volume_key_arn": self.default_key} if self.default_key else {}
 
 
@@ -62,7 +62,7 @@ def list_notes(account: Account) -> Iterator[str]:
     if account.unread and not account.key:
         yield f"{account.unread}: if the default EBS key is yours, set volume_key_arn in main.tf"
     if account.default_key:
-        yield "volumes get the account's default key; --kms-key also covers secrets and buckets"
+        yield "only volumes get the account's default key; --kms-key covers all data"
     if key := account.key or account.default_key:
         _, partition, _, region, *_ = key.split(":")
         role = f"arn:{partition}:iam::{account.id or 'ACCOUNT'}:{_SCALING_ROLE}"

@@ -12,7 +12,6 @@ from muster.init.package import Package
 from muster.init.services import STORAGE, Service, Setup
 
 SCRIPT = "setup.sh"
-KEPT_DAYS = 7  # the Recycle Bin's maximum for volumes
 
 _SPEC = """\
 # The wanted cluster. `muster check muster.toml` validates it, and `tofu apply` passes it on.
@@ -60,14 +59,11 @@ _EFS = f"""
 name = "{STORAGE}" # the module creates it; to use an existing one, add file_system = "fs-..."
 """
 
-_ARCHIVE = """
+_NO_ARCHIVE = '"none" # so no restore to a point in time'
+_OPTIONS = """
 [resource.options]
-archive = "s3://{bucket}/db" # see archive.tf
+archive = {archive}
 # settings = "shared_buffers=512MB"
-"""
-
-_NO_ARCHIVE = """\
-# options = { archive = "s3://BUCKET/PREFIX", settings = "shared_buffers=512MB" }
 """
 
 _MAIN = """\
@@ -99,11 +95,8 @@ module "cluster" {{
 {account}{image}{inputs}
   service_ports = {ports}
   client_cidrs  = data.aws_vpc.this.cidr_block_associations[*].cidr_block
-  alarm_emails  = [] # who is told of outages, failed backups and filling disks
+  alarm_emails  = {recipients} # who is told of outages, failed backups and filling disks
 {ranges}
-  # A replaced node's root volume stays in the Recycle Bin, and is billed, for this long.
-  keep_deleted_volumes_days = {kept_days}
-{snapshots}
   # For `muster drill --cluster` and the like. `apply` ends when the cluster is healthy.
   remote_operations = true
   apply_spec        = {{ timeout = "30m" }}
@@ -134,11 +127,6 @@ _NO_TAGS = """
   # tags = { CostCenter = "4711" }
 """
 
-_SNAPSHOTS = """
-  # Scheduled snapshots expire after this time, except for the last one of a replaced node.
-  keep_snapshots_days = 7
-"""
-
 _INSTALL = """
   # Each new node installs this at its first boot. For production, build an image with
   # image.pkrvars.hcl, and replace this block with its image_id.
@@ -165,6 +153,7 @@ class Project:
         address: the overlay address; "" for a load balancer.
         seed: what makes the name of its bucket unique.
         base: the distribution, as Packer names it.
+        recipients: the module's `alarm_emails`.
     """
 
     name: str
@@ -178,6 +167,7 @@ class Project:
     base: str = base_system.ASSUMED
     survives_zone_loss: bool = False
     account: Account = field(default_factory=Account)
+    recipients: tuple[str, ...] = ()
 
     @property
     def is_rhel(self) -> bool:
@@ -207,9 +197,7 @@ class Project:
     @property
     def bucket(self) -> str:
         """The bucket of its database's archive; "" for none."""
-        has_pgbackrest = not self.is_rhel or self.service.adds_repositories
-        is_wanted = self.service.has_archive and has_pgbackrest
-        return archive.name_bucket(self.name, self.seed) if is_wanted else ""
+        return archive.name_bucket(self.name, self.seed) if self.service.has_archive else ""
 
     @property
     def setup(self) -> Setup:
@@ -252,8 +240,9 @@ def spec(project: Project) -> str:
     if project.needs_label and service.label:
         storage += f'context = "{service.label}" # for SELinux; EFS stores no labels\n'
     resources = service.spec
-    if service.has_archive:
-        resources += _ARCHIVE.format(bucket=project.bucket) if project.bucket else _NO_ARCHIVE
+    if service.is_database:
+        url = f'"s3://{project.bucket}/db" # see {archive.FILE}' if project.bucket else _NO_ARCHIVE
+        resources += _OPTIONS.format(archive=url)
     return _SPEC.format(
         name=project.name, storage=storage * service.has_data, address=address, service=resources
     )
@@ -296,8 +285,7 @@ def _main(project: Project) -> str:
         inputs=project.service.inputs + (f"\n{archive.INPUT}" if project.bucket else ""),
         ports=[each.first for each in opened if each.is_one_tcp_port],
         ranges=_port_ranges(opened),
-        kept_days=KEPT_DAYS,
-        snapshots=_SNAPSHOTS * (project.has_shared_disk or project.service.has_volumes),
+        recipients=json.dumps(project.recipients),
     )
 
 

@@ -14,6 +14,7 @@ _SECRET = 0.40  # a month
 _MONITORING = 4.60  # a month, for three nodes; see docs/reference/metrics.md
 
 _HOURS, _NODES = 730, 3
+_KEPT_DAYS = 7  # the module's default for keep_deleted_volumes_days
 _ROOT_GIB = {"debian": 8, "rhel": 10}  # of the stock images
 
 
@@ -28,11 +29,10 @@ def describe(project: contents.Project) -> list[str]:
     ]
     if kept := ", ".join(_list_kept(project, items)):
         lines.append(f"  kept     after `destroy`, and billed until you delete them: {kept}")
-    days = contents.KEPT_DAYS
     return [
         *lines,
-        f"  rolls    a replaced node's root volume can be restored for {days} days,"
-        f" which costs {_price_root(project) * days * 24 / _HOURS:.2f} USD",
+        f"  rolls    a replaced node's root volume can be restored for {_KEPT_DAYS} days,"
+        f" which costs {_price_root(project) * _KEPT_DAYS * 24 / _HOURS:.2f} USD",
     ]
 
 
@@ -45,20 +45,20 @@ def _list_items(project: contents.Project) -> Iterator[tuple[str, float]]:
     yield "nodes", _NODES * (INSTANCE_HOUR[project.instance_type] * _HOURS + root)
     if project.has_shared_disk:
         yield "shared disk", contents.DISK_GIB * _IO2_GIB + contents.DISK_IOPS * _IO2_IOPS
-    if project.service.has_volumes:
+    if project.service.is_database:
         yield "data volumes", _NODES * services.VOLUME_GIB * _GP3_GIB
     if not project.address:
         yield "load balancer", _BALANCER_HOUR * _HOURS
     yield (
         "monitoring and secrets",
-        _MONITORING + _SECRET * (2 if project.service.has_volumes else 1),
+        _MONITORING + _SECRET * (2 if project.service.is_database else 1),
     )
 
 
 def _list_uncounted(project: contents.Project) -> Iterator[str]:
     if project.is_rhel:
         yield "RHEL's licence"
-    if project.has_shared_disk or project.service.has_volumes:
+    if project.has_shared_disk or project.service.is_database:
         yield "backups"
     elif project.service.has_data:
         yield "EFS and its backups"
@@ -71,7 +71,7 @@ def _list_kept(project: contents.Project, items: dict[str, float]) -> Iterator[s
             yield f"the {name} ({items[name]:.0f} USD a month), snapshots"
     if project.service.has_data and project.survives_zone_loss:
         yield "the EFS file system, its backups"
-    if project.service.has_volumes:
+    if project.service.is_database:
         yield "the login's secret"
     if project.bucket:
         yield "the archive's bucket"

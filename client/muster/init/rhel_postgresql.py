@@ -27,30 +27,27 @@ dnf --assumeyes install {" ".join(RHEL_PACKAGES)} {SEMANAGE}
 """
 
 _PGBACKREST = """\
-# RHEL has neither pgBackRest nor the libssh2 that it needs. Nothing else comes from these
-# repositories. You can name your mirrors here.
+# RHEL lacks pgBackRest. Only it and its own libraries come from this repository.
+# You can name your mirror here.
 pgdg=https://download.postgresql.org/pub/repos/yum
-epel=https://dl.fedoraproject.org/pub/epel
 
 key=PGDG-RPM-GPG-KEY-RHEL
 [ "$(uname -m)" != aarch64 ] || key=PGDG-RPM-GPG-KEY-AARCH64-RHEL
-branch=$major
-[ "$major" != 10 ] || branch=10z # 10 follows CentOS Stream
+
+# Since 9.6 it has a build for each minor release. Since 9.7 dnf knows that, also after an upgrade.
+release=$(. /etc/os-release && echo "$VERSION_ID")
+case $release in
+8.* | 9.[0-5]) release=$major ;;
+9.6) ;;
+*.*) release='$releasever_major.$releasever_minor' ;;
+esac
 cat >/etc/yum.repos.d/muster-pgbackrest.repo <<END
 [muster-pgdg]
 name=pgBackRest from the PostgreSQL project
-baseurl=$pgdg/common/redhat/rhel-$major-\\$basearch
+baseurl=$pgdg/common/redhat/rhel-$release-\\$basearch
 includepkgs=pgbackrest,pgdg-*
 gpgcheck=1
 gpgkey=$pgdg/keys/$key
-
-[muster-epel]
-name=libssh2 from EPEL
-baseurl=$epel/$branch/Everything/\\$basearch
-includepkgs=libssh2
-module_hotfixes=1
-gpgcheck=1
-gpgkey=$epel/RPM-GPG-KEY-EPEL-$major
 END
 dnf --assumeyes install pgbackrest
 """
@@ -73,6 +70,6 @@ rm -r "${rules%/*}"
 """
 
 
-def format_script(*, adds_repositories: bool) -> bytes:
-    """Return the script that installs it; with the repositories, pgBackRest too."""
-    return "\n".join((_INSTALL, *[_PGBACKREST] * adds_repositories, SELINUX)).encode()
+def format_script(*, has_archive: bool) -> bytes:
+    """Return the script that installs it; for an archive, pgBackRest too."""
+    return "\n".join((_INSTALL, *[_PGBACKREST] * has_archive, SELINUX)).encode()

@@ -13,11 +13,8 @@ from muster.init import base_system, contents, ports, services
 from muster.init.install_script import Script
 from muster.init.package import Package
 from muster.init.services import NGINX, NO_DATA, POSTGRESQL, Service
-from muster_common.health import commands as health_commands
-from muster_common.messages import check
 from muster_common.messages.cloud.fallback import FALLBACK_UNSAFE
 from muster_common.messages.cloud.zone_loss import FALLBACK_DEFEATED
-from muster_common.messages.services import HEALTH_UNRELIABLE, UNIT_NAMES_FILE
 from muster_common.messages.stores import storage
 
 if TYPE_CHECKING:
@@ -35,22 +32,22 @@ _NODE_UNITS = re.compile(
 )
 _HTTP = ports.Ports(80, 80, ports.TCP)
 _DIRECTORY_KEY = r"(key )?resource\.0\.data(\.[0-9]+)?\.directory"
-# Warnings that may be wrong for the service's own configuration, so they prevent no folder.
-_ADVICE = frozenset(
-    message.code
-    for message in (
-        check.SERVING_CHECK_THROUGH_BALANCER,
-        check.SERVING_CHECK_THROUGH_NAME,
-        check.SERVING_OTHER_PORT,
-        storage.NAMED_AFTER_HOST,
-        storage.ROOT_OF_NEW_STORE,
-        storage.SQLITE_ON_EFS,
-        storage.STATE_STAYS,
-        storage.TIMER_APART,
-        storage.USUAL_DIRECTORY_STAYS,
-        UNIT_NAMES_FILE,
-    )
+_DATA_AS_FOLDER = re.compile(r"/(etc|srv|var/(lib|log|mail|spool|www))(/.+)?")
+_ADD_DIRECTORY = (
+    "add --data {directory}. If it needs nothing there, you can then move that directory to"
+    " local_directories in muster.toml"
 )
+# The messages' own fixes are changes of a spec, which does not exist yet.
+_FIXES = {
+    FALLBACK_UNSAFE.code: "leave out --survive-zone-loss, or use postgresql, which replicates",
+    storage.USUAL_DIRECTORY_STAYS.code: _ADD_DIRECTORY,
+    storage.STATE_STAYS.code: _ADD_DIRECTORY,
+    storage.NAMED_AFTER_HOST.code: "give it a --script that writes NODENAME=rabbit@localhost to"
+    " /etc/rabbitmq/rabbitmq-env.conf (docs/workloads.md#known-services)",
+    storage.SQLITE_ON_EFS.code: "leave out --survive-zone-loss. Or let --script name a database"
+    " server in {directory}, and add that file's directory to --data",
+}
+_ADVISED_PATH = re.compile(r'local_directories = \["([^"]+)"]')
 
 
 def declare(parser: argparse.ArgumentParser) -> None:
@@ -59,16 +56,13 @@ def declare(parser: argparse.ArgumentParser) -> None:
     text = "of the unit, such as 80,443 or 7000-7009/udp"
     add("--port", type=ports.parse, action="extend", default=[], metavar="N", help=text)
     add("--health", metavar="CHECK", help="URL or command (default: the first port accepts)")
-    text = "follows the unit; repeatable, or `none`"
+    text = "follows the unit; repeatable, or `none` (required)"
     add("--data", type=_directories, action="extend", default=[], metavar="DIR", help=text)
     text = "of the distribution, to install"
     add("--packages", type=_packages, action="extend", default=[], metavar="A,B", help=text)
     add("--script", type=Path, metavar="FILE", help="run by root after the packages")
-    add(
-        "--add-repositories",
-        action="store_true",
-        help="on RHEL, those that PostgreSQL's archive needs",
-    )
+    # Only the usage shows it, so that the help fits a screen.
+    add("--no-archive", action="store_true", help=argparse.SUPPRESS)
 
 
 def unit(text: str) -> str:
@@ -96,14 +90,12 @@ def service(
                 why="it is passed in user data, which EC2 limits to 16 KiB",
                 fix="" if option == "data" else "move the rest into --script",
             )
-    system = base_system.choose(options.base, package)
-    is_rhel = base_system.is_rhel(system)
-    if options.add_repositories and not (is_rhel and options.service == POSTGRESQL):
+    is_rhel = base_system.is_rhel(base_system.choose(options.base, package))
+    if options.no_archive and options.service != POSTGRESQL:
         raise UsageError(
-            f"--add-repositories does not apply to {options.service} on {system}",
-            why="it adds those with pgBackRest, which only postgresql on RHEL needs",
-            fix="leave it out"
-            + ", or add --base" * (options.service == POSTGRESQL and not package),
+            f"--no-archive does not apply to {options.service}",
+            why=f"only {POSTGRESQL} has an archive",
+            fix="leave it out",
         )
     if options.service == POSTGRESQL:
         base = _postgresql(options, cluster, is_rhel=is_rhel)
@@ -125,8 +117,6 @@ def directories(options: argparse.Namespace) -> tuple[str, ...] | None:
     """
     if not options.data:
         return None
-    if options.data[-1] == NO_DATA:
-        return ()
     named = dict.fromkeys(each for each in options.data if each != NO_DATA)
     return tuple(each for each in named if not any(_is_inside(each, other) for other in named))
 
@@ -134,13 +124,8 @@ def directories(options: argparse.Namespace) -> tuple[str, ...] | None:
 def warnings(options: argparse.Namespace) -> Iterator[str]:
     """Yield what the options do not achieve."""
     yield from ports.warnings(options.port, is_balanced=options.survive_zone_loss)
-    folder = str(options.folder)
-    for option, pattern in (("port", r"[0-9-]+(/udp)?"), ("data", r"/(etc|srv|var/(lib|log))/.+")):
-        if getattr(options, option) and re.fullmatch(pattern, folder):
-            yield f"{folder} is taken as FOLDER; if it belongs to --{option}, repeat that option"
-    if NO_DATA in options.data and set(options.data) != {NO_DATA}:
-        used = ", ".join(directories(options) or (NO_DATA,))
-        yield f"--data names directories and `{NO_DATA}`; only {used} is used"
+    if options.port and re.fullmatch(r"[0-9-]+(/udp)?", str(options.folder)):
+        yield f"{options.folder} is taken as FOLDER; if it belongs to --port, repeat that option"
 
 
 def has_private_script(options: argparse.Namespace) -> bool:
@@ -156,47 +141,26 @@ def check_spec(project: contents.Project) -> "Report":
     return checker.check(text, "muster.toml", checker.Given(), build=False)
 
 
-def _check(project: contents.Project, *, is_advice: bool) -> "list[Located]":
-    report = check_spec(project)
-    found = (each for each in report.problems if each.code != FALLBACK_DEFEATED.code)  # repeats one
-    return [each for each in found if _is_advice(each, report) == is_advice]
-
-
-def _is_advice(found: "Located", report: "Report") -> bool:
-    if found.code == HEALTH_UNRELIABLE.code and report.spec is not None:  # an & may be meant
-        commands = (str(each.health) for each in report.spec.resource)
-        return all(
-            {*health_commands.warnings(each)} <= {health_commands.find_early_end(each)}
-            for each in commands
-        )
-    return found.code in _ADVICE and found.severity != "error"
-
-
-def advice(project: contents.Project) -> "list[Located]":
-    """Return the warnings of `muster check` with which the project is written all the same."""
-    return _check(project, is_advice=True)
-
-
 def problem(project: contents.Project) -> "Located | None":
-    """Return the first error or other warning of `muster check` for the project's spec."""
-    found = _check(project, is_advice=False)
+    """Return the first error, or else warning, of `muster check` for the project's spec."""
+    problems = check_spec(project).problems
+    found = (each for each in problems if each.code != FALLBACK_DEFEATED.code)  # it repeats one
     return min(found, key=lambda each: each.severity != "error", default=None)
 
 
 def require_valid(project: contents.Project) -> None:
-    """Raise UsageError if `muster check` has more than `advice` for the spec."""
+    """Raise UsageError unless the spec passes `muster check --strict`."""
     if (found := problem(project)) is None:
         return
     what, fix = (re.sub(_DIRECTORY_KEY, "--data", each) for each in (found.what, found.fix))
-    if found.code == FALLBACK_UNSAFE.code:
-        fix = "leave out --survive-zone-loss, or use postgresql, which replicates"
-    if found.code == check.SERVING_LOCAL_DATA.code and not project.service.has_data:
-        fix = "add --data with the directory in which it keeps its files, or --data none"
+    if found.code in _FIXES:
+        advised = _ADVISED_PATH.search(fix)
+        fix = _FIXES[found.code].format(directory=advised and advised[1])
     raise UsageError(f"nothing was written: {what}", why=found.why, fix=fix)
 
 
 def _postgresql(options: argparse.Namespace, cluster: str, *, is_rhel: bool) -> Service:
-    built = services.postgresql(cluster, adds_repositories=options.add_repositories)
+    built = services.postgresql(cluster, has_archive=not options.no_archive)
     opened = _ports(options) or built.ports
     if built.ports[0] not in opened or options.health is not None or options.data:
         raise UsageError(
@@ -227,7 +191,25 @@ def _unit(options: argparse.Namespace, *, is_stock: bool) -> Service:
             why="the nodes start from the distribution's own image",
             fix="add --packages or --script, or an --image that has it",
         )
+    _require_data(options)
     return services.unit(name, _ports(options) or (_HTTP,), options.health, directories(options))
+
+
+def _require_data(options: argparse.Namespace) -> None:
+    if options.service != NGINX and not options.data:
+        raise UsageError(
+            f"the unit {options.service} needs --data",
+            why="its files stay behind at a failover, unless --data names their directories",
+            fix=f"add --data DIR for each; or --data {NO_DATA} if it keeps nothing of value",
+        )
+    if NO_DATA in options.data and directories(options):
+        raise UsageError(f"--data names both directories and `{NO_DATA}`", fix="leave one out")
+    if options.data and _DATA_AS_FOLDER.fullmatch(str(options.folder)):
+        raise UsageError(
+            f"{options.folder} is taken as FOLDER, but looks like a directory for --data",
+            why="it would not follow the unit",
+            fix="repeat --data before it. If you do mean the folder, give a relative path",
+        )
 
 
 def _ports(options: argparse.Namespace) -> tuple[ports.Ports, ...]:

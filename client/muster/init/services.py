@@ -42,10 +42,9 @@ class Service:
         placement: further lines of each `[[address]]`.
         inputs: further lines of the module's call.
         has_data: whether `spec` refers to `STORAGE`.
-        has_archive: whether `spec` ends with a database, which can have an archive.
+        is_database: whether `spec` ends with PostgreSQL, which has a data volume on each node.
+        has_archive: whether that database gets an archive.
         label: the SELinux label that its files need, if that is known.
-        has_volumes: whether `inputs` gives each node a data volume.
-        adds_repositories: whether `rhel` installs pgBackRest, which RHEL lacks.
     """
 
     ports: tuple[Ports, ...]
@@ -55,10 +54,9 @@ class Service:
     placement: str = ""
     inputs: str = ""
     has_data: bool = False
+    is_database: bool = False
     has_archive: bool = False
     label: str = ""
-    has_volumes: bool = False
-    adds_repositories: bool = False
 
 
 _UNIT = """
@@ -87,18 +85,17 @@ _DATA_VOLUME = f"""
 """
 
 
-def postgresql(cluster: str, *, adds_repositories: bool = False) -> Service:
+def postgresql(cluster: str, *, has_archive: bool = True) -> Service:
     """Return replicated PostgreSQL for the cluster with this name."""
     return Service(
         (Ports(5432, 5432, TCP),),
         _POSTGRESQL.replace("CLUSTER", cluster),
         debian=Setup(packages=("postgresql", "pgbackrest", "xfsprogs")),
-        rhel=Setup(script=rhel_postgresql.format_script(adds_repositories=adds_repositories)),
+        rhel=Setup(script=rhel_postgresql.format_script(has_archive=has_archive)),
         placement=_WITH_PRIMARY,
         inputs=_DATA_VOLUME,
-        has_volumes=True,
-        has_archive=True,
-        adds_repositories=adds_repositories,
+        is_database=True,
+        has_archive=has_archive,
     )
 
 

@@ -27,7 +27,7 @@ from muster.cli import interrupts
 from muster_check import local_build
 
 local_build.ENVIRONMENT = {"PATH": ""}  # macOS has no pcs
-assert main(["init", "postgresql", "db"]) == 0
+assert main(["init", "postgresql", "db", "--alarm-email=none"]) == 0
 assert main(["check", "db/muster.toml"]) == 0
 assert main(["policy", "db/muster.toml", "--region=eu-west-1", "--account=123456789012"]) == 0
 with interrupts.deferred() as signals:

@@ -15,7 +15,7 @@ from named_packages import ARM_RPM, DEB, package_in
 
 
 def init(words, package=""):
-    service, *options = words.split()
+    service, *options = *words.split(), "--alarm-email=none"
     options += [f"--package={package_in(Path(), package)}"] if package else []
     out = io.StringIO()
     return cli.main(["init", service, "db", *options], Context(out=out, err=out)), out.getvalue()
@@ -47,15 +47,25 @@ def test_system_is_printed_and_passed_on(option, package, base, is_guess):
 def test_own_image_gets_the_files_of_its_system(base):
     code, output = init(f"postgresql --image=ami-1 --base={base}")
     assert (code, read_bases("image.pkrvars.hcl")) == (0, [base])
-    assert Path("db/setup.sh").exists() == ("--add-repositories" in output) == ("rhel" in base)
-    assert Path("db/archive.tf").exists() == ("debian" in base)
+    assert Path("db/setup.sh").exists() == ("Red Hat" in output) == ("rhel" in base)
+    assert Path("db/archive.tf").exists()
 
 
-def test_one_option_gives_rhel_an_archive():
-    assert init("postgresql --add-repositories", ARM_RPM)[0] == 0
+def test_rhel_gets_an_archive():
+    assert init("postgresql", ARM_RPM)[0] == 0
     bucket = spec("db")["resource"][0]["options"]["archive"].split("/")[2]
     assert bucket in Path("db/archive.tf").read_text()
     assert "install pgbackrest" in Path("db/setup.sh").read_text()
+
+
+@pytest.mark.parametrize("package", [ARM_RPM, DEB])
+def test_refusal_of_the_archive_is_written_into_the_spec(package):
+    assert init("postgresql --no-archive", package)[0] == 0
+    assert spec("db")["resource"][0]["options"] == {"archive": "none"}
+    assert muster("check", "--strict", "--no-build", "db/muster.toml") == 0
+    assert "archive" not in Path("db/main.tf").read_text()
+    assert not Path("db/archive.tf").exists()
+    assert not any("yum.repos.d" in each.read_text() for each in Path("db").glob("*.sh"))
 
 
 @pytest.mark.parametrize(
@@ -63,8 +73,7 @@ def test_one_option_gives_rhel_an_archive():
     [
         ("nginx --base=rhel-10", ARM_RPM, "make rpm RELEASE=10 ARCH=arm64"),
         ("nginx --base=debian-13", DEB, "make deb RELEASE=13"),
-        ("nginx --add-repositories", ARM_RPM, "leave it out"),
-        ("postgresql --add-repositories --image=ami-1", "", "--base"),
+        ("nginx --no-archive", ARM_RPM, "leave it out"),
         (f"postgresql --base=rhel-9 --script={__file__}", "", "setup.sh"),
     ],
 )

@@ -3,6 +3,7 @@
 import asyncio
 import io
 import json
+import re
 import tomllib
 from pathlib import Path
 
@@ -19,12 +20,14 @@ from muster.cli import main as cli
 from muster.cli.context import Context
 from muster.commands import init as command
 from muster.init import bundle, cost
+from muster.init.account import Account
 from muster_common import atomic_files
 from muster_common.postgresql.options import parse_archive
 from named_packages import ARM_RPM, DEB, package_in
 
 PACKAGING = Path(__file__).resolve().parents[4] / "packaging"
 GIVEN = ("--vpc=vpc-1", "--subnets=subnet-1,subnet-2", "--subnets=subnet-3", "--route-tables=rtb-1")
+ALARM = "--alarm-email=on-call@example.com"
 
 
 @pytest.fixture(autouse=True)
@@ -50,18 +53,16 @@ def spec(folder):
     return tomllib.loads(Path(folder, "muster.toml").read_text())
 
 
-@pytest.mark.parametrize(("service", "name"), [("nginx", "web"), ("postgresql", "postgres")])
-def test_spec_passes_the_strict_check_without_any_option(service, name):
-    assert muster("init", service) == 0
+@pytest.mark.parametrize(("words", "name"), [("nginx", "web"), (f"postgresql {ALARM}", "postgres")])
+def test_spec_of_the_shortest_command_passes_the_strict_check(words, name):
+    assert muster("init", *words.split()) == 0
     assert spec(name)["cluster"]["name"] == name
     assert muster("check", "--strict", "--no-build", f"{name}/muster.toml") == 0
 
 
 def test_folder_is_self_contained(tmp_path):
-    assert (
-        muster("init", "postgresql", "a/db", "--package", package_in(tmp_path, ARM_RPM), *GIVEN)
-        == 0
-    )
+    package = package_in(tmp_path, ARM_RPM)
+    assert muster("init", "postgresql", "a/db", ALARM, "--package", package, *GIVEN) == 0
     folder = tmp_path / "a/db"
     assert not [path for path, text in tree(folder).items() if text and bytes(tmp_path) in text]
     main = (folder / "main.tf").read_text()
@@ -72,9 +73,9 @@ def test_folder_is_self_contained(tmp_path):
         assert (folder / name).is_file()
 
 
-def test_database_gets_an_archive_where_the_distribution_has_pgbackrest(tmp_path):
+def test_database_gets_an_archive_whose_name_follows_from_its_vpc(tmp_path):
     def read_archive(folder, package, *network):
-        words = ("--name=My_DB", "--package", package_in(tmp_path, package), *network)
+        words = ("--name=My_DB", ALARM, "--package", package_in(tmp_path, package), *network)
         assert muster("init", "postgresql", folder, *words) == 0
         return spec(folder)["resource"][0].get("options", {}).get("archive")
 
@@ -82,8 +83,7 @@ def test_database_gets_an_archive_where_the_distribution_has_pgbackrest(tmp_path
     assert f'"{parse_archive(url)[0]}"' in Path("debian/archive.tf").read_text()
     assert read_archive("same-vpc", DEB, *GIVEN) == url
     assert len({url, read_archive("no-vpc", DEB), read_archive("neither", DEB)}) == 3
-    assert read_archive("rhel", ARM_RPM, *GIVEN) is None
-    assert "archive" not in Path("rhel/main.tf").read_text()
+    assert read_archive("rhel", ARM_RPM, *GIVEN) == url
 
 
 def test_bundle_has_the_module_without_its_tests_and_examples():
@@ -96,14 +96,45 @@ def test_bundle_has_the_module_without_its_tests_and_examples():
     assert {module / name for name in bundle.module_files()} == wanted
 
 
-@pytest.mark.parametrize("service", ["nginx", "postgresql"])
-def test_new_folder_keeps_root_volumes_and_states_their_price(service):
+@pytest.mark.parametrize("words", ["nginx", "nginx --data=/srv", "postgresql"])
+def test_new_folder_has_the_modules_retention_and_states_its_price(words):
     out = io.StringIO()
-    assert cli.main(["init", service, "web"], Context(out=out)) == 0
-    main = Path("web/main.tf").read_text()
-    assert "keep_deleted_volumes_days = 7\n" in main
-    assert ("keep_snapshots_days = 7\n" in main) == (service == "postgresql")
-    assert "0.15 USD" in out.getvalue()
+    assert cli.main(["init", *words.split(), "--name=web", ALARM], Context(out=out)) == 0
+    assert "keep_" not in Path("web/main.tf").read_text()
+    module = Path("web/muster/terraform/recycle_bin.tf").read_text()
+    [days] = re.findall(r"(?m)^  default += ([0-9]+)$", module)
+    assert f"for {days} days, which costs 0.15 USD" in out.getvalue()
+
+
+@pytest.mark.parametrize(
+    "words", ["postgresql", "nginx --data=/srv", "nginx --data=/srv --survive-zone-loss"]
+)
+def test_cluster_with_data_needs_a_recipient_or_none(words, tmp_path):
+    err = io.StringIO()
+    assert cli.main(["init", *words.split()], Context(err=err)) == 2
+    assert ("--alarm-email" in err.getvalue(), tree(tmp_path)) == (True, {})
+    assert muster("init", *words.split(), "--alarm-email=none") == 0
+
+
+@pytest.mark.parametrize(
+    ("values", "written"),
+    [
+        ((), "[]"),
+        (("none",), '["none"]'),
+        (("a+b@x.org, o'c@x.co.uk", "a+b@x.org"), """["a+b@x.org", "o'c@x.co.uk"]"""),
+    ],
+)
+def test_recipients_go_to_the_module(values, written):
+    assert muster("init", "nginx", *(f"--alarm-email={each}" for each in values)) == 0
+    assert f"alarm_emails  = {written} " in Path("web/main.tf").read_text()
+
+
+def test_only_the_owners_key_goes_to_efs():
+    key = "arn:aws:kms:eu-west-1:123456789012:key/1234abcd-12ab-34cd-56ef-1234567890ab"
+    words = ("nginx", "--data=/srv", "--survive-zone-loss", ALARM, f"--kms-key={key}")
+    assert muster("init", *words) == 0
+    assert re.search(f'efs_key_arn += "{key}"', Path("web/main.tf").read_text())
+    assert Account(default_key=key).key_inputs == {"volume_key_arn": key}
 
 
 def test_same_command_completes_the_folder_and_keeps_other_files(tmp_path):
@@ -143,6 +174,10 @@ def test_nothing_is_written_if_anything_is_in_the_way(obstacle, tmp_path):
         ("nginx", "--subnets=subnet-1,"),
         ("nginx", "--image=${x}"),
         ("nginx", "--region=eu-west-1a"),
+        *(
+            ("postgresql", f"--alarm-email={each}")
+            for each in ("", "me", "me@host", "${x}@x.org", 'a"@x.org', "a@x.org,", "a@x.org,none")
+        ),
     ],
 )
 def test_malformed_option_is_a_usage_error(words, tmp_path):
@@ -205,7 +240,7 @@ async def test_a_low_vcpu_quota_is_noted_with_the_value_to_request(region, limit
 )
 def test_estimate_follows_what_is_written(options, total, is_kept):
     context = Context(out=io.StringIO(), err=io.StringIO())
-    assert cli.main(["init", *options.split()], context) == 0
+    assert cli.main(["init", *options.split(), ALARM], context) == 0
     output = context.out.getvalue()
     assert all(str(each) in output for each in (f" {total} USD", cost.REGION, cost.DATE))
     assert ("\n  kept " in output) == is_kept
@@ -214,7 +249,7 @@ def test_estimate_follows_what_is_written(options, total, is_kept):
 async def init_in_vpc(words):
     """Return the output, for the folder `web`."""
     (service, *options), out = words.split(), io.StringIO()
-    line = ["init", service, "web", "--vpc=default", *options]
+    line = ["init", service, "web", "--vpc=default", ALARM, *options]
     assert await asyncio.to_thread(cli.main, line, Context(out=out)) == 0
     return out.getvalue()
 
@@ -225,8 +260,8 @@ async def init_in_vpc(words):
     [
         ("postgresql", ["balancer"]),
         ("mariadb --port=3306 --data=/var/lib/mysql", ["balancer"]),
-        ("shop --port=8000-8001", ["balancer"] * 2),
-        ("shop --port=53", ["overlay"]),
+        ("shop --port=8000-8001 --data=none", ["balancer"] * 2),
+        ("shop --port=53 --data=none", ["overlay"]),
         ("nginx --route-tables=rtb-1", ["overlay"]),
     ],
 )
@@ -235,7 +270,7 @@ async def test_shared_vpc_gets_a_balancer_but_no_watchdog(region, tmp_path, word
     said, written = await init_in_vpc(words), spec("web")
     assert [each["kind"] for each in written["address"]] == kinds
     assert written.keys().isdisjoint({"fencing", "efs"})
-    assert ("shared_disk" in written) == ("--data" in words)
+    assert ("shared_disk" in written) == ("--data=/" in words)
     assert company.NETWORK_ACCOUNT in said
     assert ("route_table_role" in said) == ("overlay" in kinds)
     main = (tmp_path / "web/main.tf").read_text()

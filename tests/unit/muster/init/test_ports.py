@@ -20,6 +20,7 @@ def init(line):
     """Return the warnings; the spec passes the strict check."""
     unit, *words = line.split()
     context = Context(out=io.StringIO(), err=io.StringIO())
+    words.append("--alarm-email=none" if unit == "postgresql" else "--data=none")
     assert cli.main(["init", unit, "made", *words], context) == 0
     assert muster("check", "--strict", "--no-build", "made/muster.toml") == 0
     return context.err.getvalue().splitlines()
@@ -97,7 +98,7 @@ def test_balancer_gets_an_address_for_each_port(line, expected):
     ],
 )
 def test_port_that_cannot_be_served_is_a_usage_error(words, tmp_path):
-    assert (muster("init", "shop", *words.split()), tree(tmp_path)) == (2, {})
+    assert (muster("init", "shop", "--data=none", *words.split()), tree(tmp_path)) == (2, {})
 
 
 def test_ports_of_the_nodes_are_those_of_the_spec():

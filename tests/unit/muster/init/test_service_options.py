@@ -7,6 +7,7 @@ import gzip
 import io
 import os
 import random
+import shlex
 import string
 import subprocess
 import tracemalloc
@@ -15,7 +16,7 @@ from pathlib import Path
 import pytest
 from tests.unit.muster.image.conftest import environment as environment
 from tests.unit.muster.image.conftest import timing as timing
-from tests.unit.muster.init.test_init import GIVEN, PACKAGING, muster, spec, tree
+from tests.unit.muster.init.test_init import ALARM, GIVEN, PACKAGING, muster, spec, tree
 from tests.unit.muster.init.test_init import offline as offline
 
 from fake_ec2.testing import ca_directory as ca_directory
@@ -27,17 +28,17 @@ from muster.commands import init as command
 from muster.init import install_script, service_options
 from muster.init.service_options import LONGEST
 from muster_check import checker
-from muster_common.messages.check import SERVING_CHECK_THROUGH_BALANCER
-from muster_common.messages.stores import storage
 from named_packages import ARM_RPM, DEB, package_in
 
-SHOP, DATA, SURVIVE = ("shop", "--port=8080"), "--data=/srv/shop", "--survive-zone-loss"
-MARIADB = ("mariadb", "--port=3306", "--data=/var/lib/mysql")
+DATA, NO_DATA, SURVIVE = "--data=/srv/shop", "--data=none", "--survive-zone-loss"
+UNIT = ("shop", "--port=8080", ALARM)
+SHOP = (*UNIT, NO_DATA)
+MARIADB = ("mariadb", "--port=3306", "--data=/var/lib/mysql", ALARM)
 
 
 def notes(*words):
     out = io.StringIO()
-    assert cli.main(["init", *words], Context(out=out)) == 0
+    assert cli.main(["init", *words, ALARM], Context(out=out)) == 0
     return [line for line in out.getvalue().splitlines() if line.startswith("  note:")]
 
 
@@ -49,7 +50,7 @@ def notes(*words):
         ("nginx", "--port=8080", "--data=/var/www"),
         ("postgresql",),
         SHOP,
-        (*SHOP, DATA),
+        (*UNIT, DATA),
         (*SHOP, "--health=none"),
         ("jenkins", "--port=65535", "--data=/var/lib/jenkins/", "--health=http://localhost/login"),
         ("redis-server", "--port=6379", "--data=none"),
@@ -69,18 +70,19 @@ def test_spec_passes_the_strict_check_and_survives_a_zone_only_on_request(words,
     [
         (("postgresql",), "standbys refuse"),
         (("postgresql", SURVIVE), "standbys refuse"),
-        (("nginx",), 'fix: set fallback = "watchdog"'),
+        (("nginx",), "nothing else proves"),
         (("nginx", SURVIVE), "watchdog has reset"),
         (MARIADB, "shared disk"),
     ],
 )
 def test_init_and_check_have_the_same_line_on_a_failed_host(words, said):
     out = io.StringIO()
-    assert cli.main(["init", words[0], "made", *words[1:]], Context(out=out)) == 0
-    assert cli.main(["check", "--no-build", "made/muster.toml"], Context(out=out)) == 0
+    assert cli.main(["init", words[0], "made", *words[1:], ALARM], Context(out=out)) == 0
+    assert cli.main(["check", "--strict", "--no-build", "made/muster.toml"], Context(out=out)) == 0
     first, second = (line for line in out.getvalue().splitlines() if "failed host: " in line)
     assert first == second
     assert said in first
+    assert "fix:" not in first
 
 
 @pytest.mark.parametrize(
@@ -92,18 +94,8 @@ def test_init_and_check_have_the_same_line_on_a_failed_host(words, said):
     ],
 )
 def test_every_directory_follows(words, directories):
-    assert muster("init", *SHOP, *(f"--data={each}" for each in words.split())) == 0
+    assert muster("init", *UNIT, *(f"--data={each}" for each in words.split())) == 0
     assert [each["directory"] for each in spec("shop")["resource"][0]["data"]] == directories
-
-
-@pytest.mark.parametrize(
-    ("words", "has_data"), [((DATA, "--data=none"), False), (("--data=none", DATA), True)]
-)
-def test_last_of_none_and_a_directory_counts_with_a_warning(words, has_data):
-    err = io.StringIO()
-    assert cli.main(["init", *SHOP, *words], Context(out=io.StringIO(), err=err)) == 0
-    assert bool(spec("shop")["resource"][0]["data"]) == has_data
-    assert "--data" in err.getvalue()
 
 
 def checked(folder):
@@ -112,22 +104,41 @@ def checked(folder):
 
 
 @pytest.mark.parametrize(
-    ("line", "message"),
+    ("line", "advice"),
     [
-        ("mariadb --data=/var/lib/mariadb", storage.USUAL_DIRECTORY_STAYS),
-        (f"jenkins --data=/var/jenkins_home {SURVIVE}", storage.USUAL_DIRECTORY_STAYS),
-        ("gitea --data=/var/lib/gitea", storage.STATE_STAYS),
-        ("rabbitmq-server --data=/var/lib/rabbitmq", storage.NAMED_AFTER_HOST),
-        (f"grafana-server --data=/var/lib/grafana {SURVIVE}", storage.SQLITE_ON_EFS),
-        (f"app --health=https://app.example.com/health {SURVIVE}", SERVING_CHECK_THROUGH_BALANCER),
+        *((unit, "--data none") for unit in ("smbd", "vsftpd", "postfix", "apache2", "mariadb")),
+        ("mariadb --data=/var/lib/mariadb", "add --data /var/lib/mysql."),
+        (f"jenkins --data=/var/jenkins_home {SURVIVE}", "add --data /var/lib/jenkins."),
+        ("gitea --data=/var/lib/gitea", "add --data /etc/gitea."),
+        ("rabbitmq-server --data=/var/lib/rabbitmq", "--script that writes NODENAME"),
+        (f"grafana-server --data=/var/lib/grafana {SURVIVE}", "in /etc/grafana/grafana.ini"),
+        (f"shop {DATA} {NO_DATA}", "leave one out"),
+        (f"shop {NO_DATA} {DATA}", "leave one out"),
+        (f"shop {DATA} /var/spool/shop", "repeat --data"),
+        (f"shop {NO_DATA} --health=https://app.example.com/health {SURVIVE}", "write localhost"),
+        (f"shop.container {NO_DATA}", "Podman"),
+        (f"shop {NO_DATA} '--health=curl -f localhost?a=1&b=2'", "&"),
     ],
 )
-def test_what_depends_on_the_configuration_is_a_warning_and_the_folder_is_written(line, message):
-    err, (unit, *words) = io.StringIO(), line.split()
-    context = Context(out=io.StringIO(), err=err)
-    assert cli.main(["init", unit, "made", "--port=443", *words], context) == 0
-    assert err.getvalue().count("warning: ") == 1
-    assert message.code in checked("made")
+def test_nothing_is_written_if_files_would_stay_behind_or_check_would_warn(
+    line, advice, tmp_path, monkeypatch
+):
+    err, words = io.StringIO(), shlex.split(line)
+    monkeypatch.delattr(command.folder, "write")  # one case names a folder outside
+    assert cli.main(["init", *words, "--port=443", ALARM], Context(err=err)) == 2
+    assert (advice in err.getvalue(), tree(tmp_path)) == (True, {})
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "mariadb --data=/var/lib/mariadb --data=/var/lib/mysql",
+        f"grafana-server --data=/var/lib/grafana --data=/etc/grafana {SURVIVE}",
+    ],
+)
+def test_advice_of_a_refusal_is_accepted(line):
+    assert muster("init", *line.split(), "--name=made", "--port=443", ALARM) == 0
+    assert checked("made") == []
 
 
 @pytest.mark.parametrize("more", [(), (SURVIVE,)])
@@ -145,11 +156,11 @@ def test_zones_are_advised_for_sqlite_only_with_a_database_server(more):
         ("echo NODENAME=rabbit@$(hostname) > env", False),
     ],
 )
-def test_script_that_fixes_rabbitmqs_name_ends_the_warning(script, is_fixed):
+def test_rabbitmq_needs_a_script_that_fixes_its_name(script, is_fixed):
     Path("script").write_text(script)
-    words = ("--port=5672", "--data=/var/lib/rabbitmq", "--script=script")
-    assert muster("init", "rabbitmq-server", "made", *words) == 0
-    assert checked("made") == ([] if is_fixed else [storage.NAMED_AFTER_HOST.code])
+    words = ("--port=5672", "--data=/var/lib/rabbitmq", "--script=script", ALARM)
+    assert muster("init", "rabbitmq-server", "made", *words) == (0 if is_fixed else 2)
+    assert checked("made") == [] if is_fixed else not Path("made").exists()
 
 
 @pytest.mark.parametrize(
@@ -169,15 +180,15 @@ def test_efs_on_rhel_gets_a_label_or_a_note(unit, package, has_context, has_note
     assert any("SELinux" in each for each in said) == has_note
 
 
-@pytest.mark.parametrize(("words", "count"), [("443", 1), (f"{DATA} /srv/b", 1), (f"{DATA} b", 0)])
-def test_second_value_that_becomes_the_folder_is_warned_of(words, count):
-    options = cli.parse(cli.parser_of("init", command, 80), [*SHOP, *words.split()])
+@pytest.mark.parametrize(("words", "count"), [("443", 1), (f"{DATA} b", 0)])
+def test_second_port_that_becomes_the_folder_is_warned_of(words, count):
+    options = cli.parse(cli.parser_of("init", command, 80), [*UNIT, *words.split()])
     assert len([*service_options.warnings(options)]) == count
 
 
 @pytest.mark.parametrize("port", ["51820/udp", "7000-7100"])
 def test_zones_are_not_advised_for_ports_that_no_balancer_serves(port):
-    [note] = [each for each in notes("shop", f"--port={port}") if "zone" in each]
+    [note] = [each for each in notes("shop", f"--port={port}", NO_DATA) if "zone" in each]
     assert SURVIVE not in note
 
 
@@ -198,7 +209,7 @@ def test_option_is_not_advised_where_it_would_be_refused():
     ],
 )
 def test_unit_names_its_resource_and_its_cluster_and_is_disabled(typed, unit, resource):
-    assert muster("init", typed, "--port=8080", "--packages=shop", "--package", deb()) == 0
+    assert muster("init", typed, "--port=8080", NO_DATA, "--packages=shop", "--package", deb()) == 0
     [folder] = (each.parent for each in Path().glob("*/muster.toml"))
     [found] = spec(folder)["resource"]
     assert (found["id"], found["agent"]) == (resource, f"systemd:{unit}")
@@ -222,7 +233,7 @@ def test_health_check_stays_text():
 )
 def test_image_gets_the_packages_and_the_tools_of_its_storage(package, more, tools, tmp_path):
     words = ("--packages=a, g++", "--packages=a", "--package", package_in(tmp_path, package))
-    assert muster("init", *SHOP, DATA, *words, *more) == 0
+    assert muster("init", *UNIT, DATA, *words, *more) == 0
     assert f'["a", "g++", "psmisc", "{tools}"]' in Path("shop/image.pkrvars.hcl").read_text()
 
 
@@ -238,15 +249,6 @@ def test_script_is_copied_unchanged_and_stays_private(content, mode):
     copy = Path("shop/setup.sh")
     assert (copy.read_bytes(), copy.stat().st_mode & 0o777) == (content, mode)
     assert '"${path.module}/setup.sh"' in Path("shop/main.tf").read_text()
-
-
-@pytest.mark.parametrize(
-    "words", [("shop.container", "--port=80"), (*SHOP, "--health=curl -f localhost?a=1&b=2")]
-)
-def test_probable_mistake_is_only_a_warning(words):
-    context = Context(out=io.StringIO(), err=(err := io.StringIO()))
-    assert cli.main(["init", words[0], "made", *words[1:]], context) == 0
-    assert err.getvalue().startswith("warning: ")
 
 
 def test_large_installer_is_copied_and_compared_in_bounded_memory():
@@ -302,7 +304,7 @@ def test_endless_file_is_refused(option):
     "words",
     [
         *(
-            (unit, "--port=80")
+            (unit, "--port=80", NO_DATA)
             for unit in (
                 *(
                     "shop@",
@@ -312,26 +314,26 @@ def test_endless_file_is_refused(option):
                     'a"b',
                     "café",
                 ),
-                *("ocf:heartbeat:apache", "pacemaker", "networking-group", "", "mariadb"),
+                *("ocf:heartbeat:apache", "pacemaker", "networking-group", ""),
             )
         ),
-        *(("shop", f"--port={port}") for port in ("0", "65536", "٨٠", "7224")),
+        *(("shop", f"--port={port}", NO_DATA) for port in ("0", "65536", "٨٠", "7224")),
         *(
-            (*SHOP, f"--data={directory}")
+            (*UNIT, f"--data={directory}")
             for directory in ("/", "/etc/", "/var/lib", "/srv/../etc", "shop", "", "/a\nb", "/proc")
         ),
         *(
             (*SHOP, f"--health={check}")
             for check in ("", "a\nb", "\udcff", "localhost:80", "true", "x" * (LONGEST + 1))
         ),
-        *((*SHOP, DATA, f"--data={directory}") for directory in ("/etc", "", "/srv/shop/../x")),
+        *((*UNIT, DATA, f"--data={directory}") for directory in ("/etc", "", "/srv/shop/../x")),
         (*SHOP, "--health=mariadb-admin -pTulip7 ping"),
         *((*SHOP, f"--packages={names}") for names in ("a;b", "${x}", "a'", "-y", ",", "a.deb")),
-        ("postgresql", "--port=5433"),
-        ("postgresql", "--data=/var/lib/postgresql"),
-        (*SHOP, DATA, *GIVEN),
+        ("postgresql", "--port=5433", ALARM),
+        ("postgresql", "--data=/var/lib/postgresql", ALARM),
+        (*UNIT, DATA, *GIVEN),
         (*SHOP, SURVIVE, "--vpc=vpc-1", "--subnets=subnet-1,subnet-2", "--route-tables=rtb-1"),
-        (*SHOP, "--data=/etc", "--vpc=default"),  # before AWS is asked
+        (*UNIT, "--data=/etc", "--vpc=default"),  # before AWS is asked
     ],
 )
 def test_bad_option_is_a_usage_error(words, tmp_path):
@@ -344,7 +346,7 @@ def test_stock_image_needs_something_that_installs_the_unit():
 
 
 def test_script_does_not_replace_the_one_that_installs_postgresql(tmp_path):
-    words = ("init", "postgresql", "--script", __file__, "--package")
+    words = ("init", "postgresql", ALARM, "--script", __file__, "--package")
     assert muster(*words, package_in(tmp_path, ARM_RPM)) == 2
     assert muster(*words, deb()) == 0
 
@@ -352,7 +354,7 @@ def test_script_does_not_replace_the_one_that_installs_postgresql(tmp_path):
 def test_longest_options_fit_into_user_data():
     noise = "".join(random.Random(0).choices(string.ascii_letters, k=2 * LONGEST))
     health, packages = noise[:LONGEST], noise[LONGEST:]
-    assert muster("init", *SHOP, DATA, f"--health={health}", f"--packages={packages}") == 0
+    assert muster("init", *UNIT, DATA, f"--health={health}", f"--packages={packages}") == 0
     scripts = (PACKAGING / "terraform/files" / name for name in ("download.py", "install.sh"))
     parts = (base64.b64encode(Path("shop/muster.toml").read_bytes()), packages.encode())
     assert len(gzip.compress(b"".join((*parts, *map(Path.read_bytes, scripts))))) < 12 * 1024
@@ -361,6 +363,6 @@ def test_longest_options_fit_into_user_data():
 @pytest.mark.usefixtures("environment")
 @pytest.mark.parametrize(("more", "count"), [((), 1), ((SURVIVE,), 3)])
 async def test_subnets_are_chosen_for_the_storage(region, more, count):
-    assert await asyncio.to_thread(muster, "init", *SHOP, DATA, "--vpc=default", *more) == 0
+    assert await asyncio.to_thread(muster, "init", *UNIT, DATA, "--vpc=default", *more) == 0
     main = await asyncio.to_thread(Path("shop/main.tf").read_text)
     assert sum(each in main for each in region.estate.subnets) == count
