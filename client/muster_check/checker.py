@@ -18,10 +18,11 @@ from muster_common.messages import check as messages
 from muster_common.messages.message import Problem, Problems, Severity
 from muster_common.messages.services import HEALTH_HAS_PASSWORD
 from muster_common.messages.spec import NO_CLUSTER_NAME
+from muster_common.messages.stores.storage import ARCHIVE_UNDECLARED
 from muster_common.messages.tables.addresses import ADDRESS_IN_SEVERAL_SUBNETS
 from muster_common.messages.user_data import USER_DATA_TOML
 from muster_common.text import saved_text
-from muster_spec import host_loss, workloads
+from muster_spec import host_loss, left_behind, workloads
 from muster_spec.plan.validate import validate
 from muster_spec.spec import agent_sets, loader, service_mistakes
 from muster_spec.spec.findings import Finding, Inspection
@@ -46,6 +47,7 @@ _LABELLED = re.compile(
 )
 _AT_BOOT = "the muster.toml that the user data creates at boot"
 _ACCOUNT = "that the image has {}, an owner in write_files; if not, muster.toml is not written"
+_LOSES_DATA = left_behind.CODES | {ARCHIVE_UNDECLARED.code}
 
 Subnets = tuple[IPv4Network, ...]
 
@@ -106,6 +108,14 @@ class Report:
     def valid(self) -> bool:
         """Whether there is no error."""
         return all(each.severity != Severity.ERROR for each in self.problems)
+
+    def for_new_cluster(self) -> "Report":
+        """Return the report with errors for the warnings that data would be lost."""
+        problems = (
+            replace(each, severity=Severity.ERROR.value) if each.code in _LOSES_DATA else each
+            for each in self.problems
+        )
+        return replace(self, problems=tuple(problems))
 
     def for_running_cluster(self) -> "Report":
         """Return the report with warnings for the errors that must not keep a node from joining."""

@@ -15,9 +15,9 @@ from typing import Any
 from muster_check import checker, policy, sources, statements
 from muster_check.checker import Report
 from muster_check.statements import Scope, Statement
-from muster_common.messages.check import SERVING_LOCAL_DATA
+from muster_common.messages.message import Severity
 from muster_common.postgresql import options as postgresql_options
-from muster_spec import ports, storage
+from muster_spec import ports
 from muster_spec.spec import loader
 from muster_spec.spec.loader import Settings
 from muster_spec.spec.schema import SecretSource, Spec
@@ -92,7 +92,14 @@ def answer(query: Query) -> tuple[Report, Json | None]:
     report = checker.check_layers(loaded, query.name)
     if query.place is None or report.oldest is None or not report.valid:
         return report, None
-    return report, _details(report.oldest, *query.place, data_volume=query.data_volume)
+    details = _details(report.oldest, *query.place, data_volume=query.data_volume)
+    return report, details | {"refusals": _describe_errors(report.for_new_cluster())}
+
+
+def _describe_errors(report: Report) -> str:
+    """Return why the module must not create a cluster; one that it has created keeps running."""
+    errors = (each for each in report.problems if each.severity == Severity.ERROR)
+    return "\n".join(f"{each.what}: {each.why}. Fix: {each.fix}" for each in errors)
 
 
 def _completed(partial: Json) -> Json:
@@ -200,7 +207,6 @@ def _details(spec: Spec, region: str, account: str, *, data_volume: bool) -> Jso
         "volumes": [each.volume for each in spec.shared_disk if each.volume],
         "file_systems": {each.name: each.file_system for each in spec.efs if each.file_system},
         "efs_ids": spec.efs_ids,
-        "services_without_data": _services_without_data(spec),
         "routes": _routes(spec),
         "ports": [asdict(each) for each in ports.between_nodes(spec)],
         "statements": [_for_module(each, spec, data_volume=data_volume) for each in granted],
@@ -212,13 +218,6 @@ def _details(spec: Spec, region: str, account: str, *, data_volume: bool) -> Jso
         "uncovered": policy.uncovered(spec),
         "database_directories": [*_database_directories(spec)],
     }
-
-
-def _services_without_data(spec: Spec) -> list[str]:
-    """Return the services that move without their files, unless the spec says they have none."""
-    warned = (each for each in storage.warnings(spec) if each.code == SERVING_LOCAL_DATA.code)
-    units = (each.id for each in storage.units_without_mount(spec) if each.data is None)
-    return [*(each.params["resource"] for each in warned), *units]
 
 
 def _routes(spec: Spec) -> dict[str, list[str]]:

@@ -14,6 +14,7 @@ from muster_spec.spec.schema import DiscoverySource, SecretSource, Spec
 from muster_spec.spec.sections.addresses import ALLOCATE, AddressAgent, AddressKind
 from muster_spec.spec.sections.resources import Resource
 from muster_spec.tables.fencing.fence_agents import EC2_AGENTS
+from muster_spec.tables.shared_disks import MULTI_ATTACH
 
 PLACEHOLDERS = Scope("REGION", "ACCOUNT", "NAME")
 
@@ -242,7 +243,7 @@ def generic() -> dict[str, list[Statement]]:
             statements.overlay_address(scope),
             statements.attach_volumes(scope),
             statements.allocate_address(scope),
-            statements.create_volumes(scope, ("io1", "io2"), size=1024, iops=10_000),
+            statements.create_volumes(scope, MULTI_ATTACH, size=1024, iops=10_000),
             statements.modify_volumes(scope),
             statements.tag_on_creation(scope, addresses=True, volumes=True),
             statements.backup_jobs(scope),

@@ -6,9 +6,9 @@ from dataclasses import replace
 
 from muster_common.messages import check as messages
 from muster_common.messages.message import Problem, Problems
-from muster_common.messages.stores.storage import ROOT_OF_NEW_STORE
+from muster_common.messages.stores.storage import ARCHIVE_UNDECLARED, ROOT_OF_NEW_STORE
 from muster_common.postgresql import options as postgresql_options
-from muster_spec import known_services, storage, workloads
+from muster_spec import known_services, left_behind, storage, workloads
 from muster_spec.spec.schema import Spec
 from muster_spec.spec.sections.constraints import Order
 from muster_spec.spec.sections.resources import Resource
@@ -49,10 +49,11 @@ def warnings(spec: Spec) -> Problems:
         _checks_dns_name,
         _find_unbalanced_database,
         _empty_root,
+        _without_archive,
     )
     found = (each for rule in rules for each in rule(spec, layout))
     located = (replace(each, params={**each.params, "key": key}) for key, each in found)
-    return (*located, *storage.warnings(spec), *known_services.warnings(spec))
+    return (*located, *left_behind.warnings(spec))
 
 
 def may_use_sqlite(unit: str) -> bool:
@@ -179,6 +180,12 @@ def _find_unbalanced_database(spec: Spec, layout: Layout) -> Found:
         if balancers and not has_pooler and all(str(each.port) != port for each in balancers):
             problem = messages.SERVING_OTHER_PORT(resource=database.id, port=port)
             yield f"address.{spec.address.index(balancers[0])}.port", problem
+
+
+def _without_archive(spec: Spec, _layout: Layout) -> Found:
+    for index, each in enumerate(spec.resource):
+        if each.agent == postgresql_options.AGENT and each.options.get("archive", "") == "":
+            yield f"resource.{index}.agent", ARCHIVE_UNDECLARED(resource=each.id)
 
 
 def _empty_root(spec: Spec, _layout: Layout) -> Found:

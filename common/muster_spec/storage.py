@@ -92,39 +92,43 @@ def scheduled_apart(spec: Spec) -> Problems:
     )
 
 
-def _usual_directories_left(spec: Spec) -> Iterator[tuple[Resource, str, Problem]]:
+def _usual_directories_left(
+    spec: Spec, reported: set[str]
+) -> Iterator[tuple[Resource, str, Problem]]:
     for service, beside in moving_with_files(spec):
-        usual = usual_directories(service) if service.directories else None
+        usual = None if service.id in reported else usual_directories(service)
         declared = (*beside, *service.local_directories)
         if usual and not any(holds_data(*pair) for pair in product(declared, usual)):
             problem = messages.USUAL_DIRECTORY_STAYS(
                 resource=service.id, usual=" or ".join(usual), directory=usual[0]
             )
-            yield service, ".data", problem
+            yield service, ".data" if service.directories else ".agent", problem
 
 
 def _problems(spec: Spec) -> Iterator[tuple[Resource, str, Problem]]:
     layout = Layout(spec)
     moving = [each for each in spec.resource if each.id not in layout.cloned]
     for mount in _mounts(spec):
-        if mount in moving and _is_on_own_disk(spec, mount):
+        if mount in moving and mount.data is not False and _is_on_own_disk(spec, mount):
             problem = messages.DISK_NOT_SHARED(resource=mount.id, device=_device(mount))
             yield mount, ".options.device", problem
     unformatted = {each.name for each in spec.shared_disk if each.create and not each.create.format}
     for each in spec.resource:
         for name in sorted(unformatted & {data.on for data in each.directories}, key=str):
             yield each, ".data", messages.DISK_UNFORMATTED(resource=each.id, disk=name)
-    for each in _without_storage(spec, layout):
+    alone = _without_storage(spec, layout)
+    for each in alone:
         if (usual := usual_directories(each)) is not None:
             directory = usual[0] if len(usual) == 1 else "DIRECTORY"
             yield each, ".agent", SERVING_LOCAL_DATA(resource=each.id, directory=directory)
-    yield from _usual_directories_left(spec)
+    yield from _usual_directories_left(spec, {each.id for each in alone})
     if any(not isinstance(each, Location) and each.sets for each in spec.constraint):
         return  # `relations` does not follow sets
     before = cache(partial(_reachable, relations.started_before(spec)))
     # A mount that precedes a service may well follow another one, such as a VPN client.
     used = {name for each in moving if not _is_storage(each) for name in before(each.id)}
-    for mount, service in product(_mounts(spec), filter(_is_service, moving)):
+    valued = (each for each in _mounts(spec) if each.data is not False)
+    for mount, service in product(valued, filter(_is_service, moving)):
         is_beside = mount.id in layout.cloned or layout.place(mount.id) == layout.place(service.id)
         usual, point = usual_directories(service) or (), _directory(mount)
         is_needed = bool(point) and any(overlap(point, each) for each in usual)

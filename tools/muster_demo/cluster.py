@@ -42,6 +42,7 @@ id = "{service}"
 agent = "systemd:{service}"
 group = "networking-group"
 health = "http://localhost/"
+data = []
 """
 
 

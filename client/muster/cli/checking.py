@@ -63,7 +63,9 @@ def require_valid_user_data(
     from muster_check import checker
 
     report = checker.check(content, name, checker.Given(cluster, size), as_user_data=True)
-    _require_valid(report.for_running_cluster() if joins else report, context, fix)
+    _require_valid(
+        report.for_running_cluster() if joins else report.for_new_cluster(), context, fix
+    )
     return report.size
 
 

@@ -99,7 +99,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
     given = checker.Given(options.cluster, options.size, subnets, tuple(options.zones))
     reports = []
     for file in options.files:
-        report = checker.check_file(file, given, build=options.build)
+        report = checker.check_file(file, given, build=options.build).for_new_cluster()
         reports.append(report.strict() if options.strict else report)
         if not options.json:
             context.say(*checking.lines(reports[-1]), *_verdict(reports[-1]))

@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
 from ipaddress import IPv4Network
-from itertools import islice
+from itertools import chain, islice
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -21,6 +21,7 @@ from muster_helper.checks import services
 from muster_helper.checks.guards import refuse
 from muster_helper.cluster import agent_metadata, cib, offline
 from muster_helper.system.node import Host
+from muster_spec import left_behind
 from muster_spec.plan import build
 from muster_spec.protocol.helper_protocol import ValidateParams, ValidateResult
 from muster_spec.protocol.members import Member
@@ -35,14 +36,14 @@ _FOLLOWS = re.compile(r"do(es)? not exist|[Uu]nable to find")  # caused by an ea
 
 
 def validate(host: Host, params: ValidateParams) -> ValidateResult:
-    """Return the errors that the shell, pcs or Pacemaker reports for the root-owned spec."""
+    """Return why the root-owned spec cannot be founded: its services, pcs or Pacemaker."""
     settings = host.settings(params.tags)
     if settings.digest != params.spec_digest:
         refuse(SPEC_CHANGED(path=host.paths.spec))
     spec = settings.spec
     checks = validate_each("resource", spec.resource, partial(services.unrunnable, host, spec))
-    if unrunnable := tuple(islice(checks, _MOST)):
-        return ValidateResult(unrunnable)
+    if refused := tuple(islice(chain(checks, left_behind.errors(spec)), _MOST)):
+        return ValidateResult(refused)
     fencing = {spec.fencing.agent, *(each.agent for each in spec.stonith)}
     facts = placeholders(spec, host.subnet(), metadata(host, spec, fencing))
     commands = build.commands(spec, facts, Scope.FOUNDING)

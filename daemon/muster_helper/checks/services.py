@@ -1,4 +1,4 @@
-"""Checks that this node can run the spec's health checks. It never runs one."""
+"""Checks the spec's services, and that this node can run their health checks. It runs none."""
 
 from collections.abc import Iterator
 from xml.etree.ElementTree import Element
@@ -11,7 +11,8 @@ from muster_common.messages.services import HEALTH_CANNOT_PASS, HEALTH_PROGRAM_M
 from muster_common.pacemaker import cib_reader
 from muster_helper.checks import agents
 from muster_helper.system.node import Host
-from muster_spec.spec import service_mistakes
+from muster_spec import left_behind
+from muster_spec.spec import database_options, service_mistakes
 from muster_spec.spec.schema import Spec
 from muster_spec.spec.sections.resources import Resource
 from muster_spec.tables.resources.services import CHECK_SUFFIX, is_wrapped
@@ -57,10 +58,12 @@ def introduced(host: Host, spec: Spec, live: Element) -> Iterator[Problem]:
     for problem in service_mistakes.errors(spec):
         if problem.params["resource"] in new or problem.params.get("port") not in ports:
             yield problem
+    yield from database_options.introduced(spec, options)
     for each in new.values():
         if each.id not in options and is_wrapped(each, spec):  # pcs sees only muster's agent
             yield from agents.missing(host, each)
         yield from unrunnable(host, spec, each)
+    yield from left_behind.introduced(spec, options.keys())
 
 
 def _is_new(resource: Resource, options: dict[str, dict[str, str]]) -> bool:

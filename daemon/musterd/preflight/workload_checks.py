@@ -7,7 +7,7 @@ from muster_common.messages.message import Problem, abbreviate
 from muster_common.messages.peers import PORT_OPEN
 from muster_common.messages.services import HEALTH_CHECKED, HEALTH_UNCHECKED
 from muster_common.model.cloud import Contact
-from muster_spec import known_services, storage, workloads
+from muster_spec import left_behind, workloads
 from muster_spec.protocol.node_facts import NodeFacts
 from muster_spec.spec import service_mistakes
 from muster_spec.spec.schema import Spec
@@ -57,8 +57,7 @@ def prerequisites(seen: Observations) -> Iterator[Problem]:
         return
     found = (*workloads.warnings(seen.spec), *(seen.facts.workloads if seen.facts else ()))
     yield from found
-    yield from storage.warnings(seen.spec)
-    yield from known_services.warnings(seen.spec)
+    yield from left_behind.warnings(seen.spec)
     yield from efs.warnings(seen.spec)
     names = [
         resource.id

@@ -63,7 +63,8 @@ def formed(lab: Lab, package: Path) -> Iterator[Mustered]:
     try:
         built = lab.prepare(package=package, extra=PACKAGES)
         lab.start(built)
-        database = Database(lab, built, EXAMPLE.read_text(encoding="utf-8"))
+        without_archive = EXAMPLE.read_text(encoding="utf-8").partition("options = ")[0]
+        database = Database(lab, built, without_archive)
         database.launch(database.size)
         lab.wait_boot()
         database.healthy(LIMIT)

@@ -158,6 +158,8 @@ class Unit(_Systemd):
         if self.is_shared:
             self.data = "/var/lib/ledger"
             spec += _DATA.format(self.data, "ext4")
+        else:
+            spec += "data = []\n"
         files = {
             "/usr/local/bin/ledger": _LEDGER,
             "/etc/systemd/system/ledger.service": "[Service]\nTimeoutStopSec=150\n"

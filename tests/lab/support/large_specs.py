@@ -23,7 +23,7 @@ def _ten(start, nodes, units):
         if n == 8:
             agent, options = "ocf:pacemaker:Stateful", "clone = { promotable = true }\n"
         elif n == 9 and start // 10 < len(units):
-            agent, options = f"systemd:{units[start // 10]}", ""
+            agent, options = f"systemd:{units[start // 10]}", "data = []\n"
         text += f'[[resource]]\nid = "{name}"\nagent = "{agent}"\n{options}'
         text += f'group = "group-{start}"\n' if n < 3 else ""
         text += f"meta = {{ priority = {number + 1} }}\n" if n == 3 else ""

@@ -96,7 +96,7 @@ _KEYS = {
     "by-timer-native": "native_agent = true\n",
 }
 RESOURCES = "".join(
-    f'[[resource]]\nid = "{name}"\nagent = "systemd:{name}"\n{_KEYS.get(name, "")}'
+    f'[[resource]]\nid = "{name}"\nagent = "systemd:{name}"\ndata = []\n{_KEYS.get(name, "")}'
     for name in _SERVICES
 )
 

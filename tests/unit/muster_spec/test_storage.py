@@ -111,7 +111,7 @@ def test_an_order_alone_does_not_keep_a_service_with_its_mount():
     "parts",
     [
         (mount(EFS), DB),
-        (mount(EFS, "/srv/db"), DB),
+        (mount(EFS, "/srv/db"), DB + 'local_directories = ["/var/lib/mysql"]'),
         (SHARED, mount("{disk:data}"), DB),
         (SHARED, mount("/dev/vg/data"), DB),
         (mount("/dev/drbd0"), DB),

@@ -2,12 +2,27 @@
 
 from muster_common.messages.message import Message, Severity
 
+DATA_UNDECLARED = Message(
+    "storage-data-undeclared",
+    "the spec does not say whether {resource} keeps files",
+    "any that it keeps stay behind at a failover, and are deleted with their node",
+    'add data = {{ directory = "DIRECTORY", on = "NAME" }} to it, with a [[shared_disk]] or'
+    " [[efs]] of that name; or data = [] if it keeps none (docs/workloads.md)",
+    Severity.WARNING,
+)
+ARCHIVE_UNDECLARED = Message(
+    "storage-archive-undeclared",
+    "{resource} has no archive",
+    "a mistaken DROP or DELETE reaches every standby, and only an archive can undo it",
+    'add archive = "s3://BUCKET/PREFIX" to its options; or archive = "none" to go without',
+    Severity.WARNING,
+)
 DISK_NOT_SHARED = Message(
     "storage-disk-not-shared",
     "{resource} mounts {device}, which each node has for itself",
     "after a failover the service finds other data there, or none",
     "replace it by data in the service's [[resource]]: on a [[shared_disk]] in one zone, or on"
-    " [[efs]] across zones",
+    " [[efs]] across zones. If it is scratch space, add data = false to {resource}",
     Severity.WARNING,
 )
 MOUNT_LATE = Message(
@@ -15,7 +30,7 @@ MOUNT_LATE = Message(
     "{resource} can start before {mount} has mounted its directory",
     "it then writes to the node's own disk, and the mount hides those files",
     "put both in one group, and write the [[resource]] of {mount} before that of {resource}; or"
-    " replace {mount} by data in {resource}",
+    " replace {mount} by data in {resource}. If that order is meant, add data = false to {mount}",
     Severity.WARNING,
 )
 DISK_UNFORMATTED = Message(

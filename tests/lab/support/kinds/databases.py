@@ -6,7 +6,8 @@ from muster_lab.client import CHECKOUT
 from postgresql import PACKAGES, Database
 
 ARCHIVE = f"s3://{archives.BUCKET}/db"
-EXAMPLE = (CHECKOUT / "packaging/examples/postgresql.toml").read_text("utf-8")
+_EXAMPLE = (CHECKOUT / "packaging/examples/postgresql.toml").read_text("utf-8")
+EXAMPLE = _EXAMPLE.partition("options = ")[0]  # without its placeholder for a bucket
 
 
 def database_kind(name, spec, **options):

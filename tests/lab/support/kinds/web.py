@@ -21,6 +21,7 @@ private_ip = "{ADDRESS}"
 id = "{SERVICE}"
 agent = "systemd:{SERVICE}"
 group = "{GROUP}"
+data = []
 {health and f"health = {health}"}
 
 {fencing if distribution else ""}

@@ -39,6 +39,7 @@ _WRITERS = "".join(
 [[resource]]
 id = "{unit}"
 agent = "systemd:{unit}"
+data = []
 {option}
 
 [[constraint]]
