@@ -148,6 +148,7 @@ async def _node(region: Region, _folder: Path) -> None:
         "ec2:AllocateAddress": ("muster:cluster=web", ""),
         "ec2:CreateVolume": ("muster:cluster=web", "eu-west-1a"),
         "ec2:AttachVolume": (volume.volume_id, one),
+        "ec2:ReplaceRoute": ("rtb-0=192.0.2.1", one),
     }
     for action in sorted(REHEARSED):
         with suppress(CloudError):  # about a table or an address that is not there

@@ -88,7 +88,7 @@ async def describe_route_tables(request: Request) -> Answer:
 
 async def create_route(request: Request) -> Answer:
     """CreateRoute."""
-    table, block = _route_of(request)
+    table, block = _route_of(request.estate, request.params)
     if _find(table, block) is not None:
         raise AwsError("RouteAlreadyExists", f"The route identified by {block} already exists.")
     table.routes.append(Route(block, **_route_target(request.estate, request.params)))
@@ -99,9 +99,8 @@ async def create_route(request: Request) -> Answer:
 
 async def replace_route(request: Request) -> Answer:
     """ReplaceRoute: the route must exist."""
-    table, block = _route_of(request)
     target = _route_target(request.estate, request.params)
-    route = _existing(table, block)
+    route = find_replaceable(request.estate, request.params)
     route.interface_id = target.get("interface_id")
     route.gateway_id = target.get("gateway_id")
     request.estate.changed()
@@ -109,9 +108,20 @@ async def replace_route(request: Request) -> Answer:
     return {}
 
 
+def find_replaceable(estate: Estate, params: Params) -> Route:
+    """Return the route that ReplaceRoute names. The code is EC2's (moto's pull request 6425)."""
+    table, block = _route_of(estate, params)
+    if (route := _find(table, block)) is None:
+        raise AwsError(
+            "InvalidParameterValue",
+            f"There is no route defined for '{block}' in the route table. Use CreateRoute instead.",
+        )
+    return route
+
+
 async def delete_route(request: Request) -> Answer:
     """DeleteRoute."""
-    table, block = _route_of(request)
+    table, block = _route_of(request.estate, request.params)
     table.routes.remove(_existing(table, block))
     request.estate.changed()
     await request.lifecycle.apply_routes()
@@ -126,10 +136,10 @@ def _route_table(estate: Estate, wanted: str) -> RouteTable:
     return estate.route_table
 
 
-def _route_of(request: Request) -> tuple[RouteTable, IPv4Network]:
+def _route_of(estate: Estate, params: Params) -> tuple[RouteTable, IPv4Network]:
     """The table and the destination that a call on a route means."""
-    table = _route_table(request.estate, request.params["RouteTableId"])
-    text = request.params.get("DestinationCidrBlock", "")
+    table = _route_table(estate, params["RouteTableId"])
+    text = params.get("DestinationCidrBlock", "")
     try:
         return table, IPv4Network(text)
     except ValueError as error:

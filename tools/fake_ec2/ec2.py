@@ -10,6 +10,7 @@ from .actions_interfaces import ACTIONS as INTERFACE_ACTIONS
 from .actions_internet import ACTIONS as INTERNET_ACTIONS
 from .actions_modifications import ACTIONS as MODIFICATION_ACTIONS
 from .actions_network import ACTIONS as NETWORK_ACTIONS
+from .actions_network import find_replaceable
 from .actions_placement import ACTIONS as PLACEMENT_ACTIONS
 from .actions_prefix_lists import ACTIONS as PREFIX_LIST_ACTIONS
 from .actions_profiles import ACTIONS as PROFILE_ACTIONS
@@ -110,6 +111,8 @@ class Ec2:
             self._estate.instance(instance_id)
         if action in _OF_INTERFACES and "InstanceId" in params:
             self._estate.only_interface(params["InstanceId"])
+        if action == "ReplaceRoute":  # EC2's answer is unknown, so assume the stricter one
+            find_replaceable(self._estate, params)
         raise AwsError(
             "DryRunOperation", "Request would have succeeded, but DryRun flag is set.", 412
         )

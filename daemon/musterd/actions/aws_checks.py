@@ -147,10 +147,11 @@ async def _check_instances(tools: Tools, state: NodeState, key: str) -> AwsCheck
 
 async def _check_move(tools: Tools, state: NodeState, check: AwsCheck) -> Faults:
     node = required.node(state)
-    action = "ec2:ReplaceRoute" if check.question is Question.ROUTE else "ec2:AssociateAddress"
-    rehearse = partial(
-        tools.cloud(node).rehearse, action, check.resource, node.interface_id, role=check.role
-    )
+    action, about = "ec2:AssociateAddress", check.resource
+    if check.question is Question.ROUTE:
+        action, about = "ec2:ReplaceRoute", f"{check.resource}={check.destination}"
+    cloud = tools.cloud(node)
+    rehearse = partial(cloud.rehearse, action, about, node.interface_id, role=check.role)
     if (cause := await _confirm_denial(tools, rehearse)) is None:
         return ()
     if check.is_untagged and not check.role:

@@ -327,11 +327,12 @@ class Examiner:
             action = "ec2:AttachVolume"
             _, answer = await _tried(cloud.rehearse(action, volume, state.own_id), action)
             found[f"{action} with {volume}"] = answer
-        for table, role in _routes(spec):
+        for table, address, role in _routes(spec):
             # As the agent does: EC2 rejects the id of an instance with several interfaces.
-            asking = cloud.rehearse("ec2:ReplaceRoute", table, state.node.interface_id, role=role)
-            _, answer = await _tried(asking, "ec2:ReplaceRoute")
-            found[f"ec2:ReplaceRoute with {table}"] = answer
+            action, where = "ec2:ReplaceRoute", state.node.interface_id
+            asking = cloud.rehearse(action, f"{table}={address}", where, role=role)
+            _, answer = await _tried(asking, action)
+            found[f"{action} with {table}"] = answer or found.get(f"{action} with {table}")
         for name in spec.dns_names:
             if name.name in provisioned.unrecorded(state):
                 continue
@@ -497,12 +498,12 @@ async def _rehearse_creation(
     await cloud.rehearse(action, _tag(spec), zone, volume, inherited=inherited)
 
 
-def _routes(spec: Spec) -> Iterator[tuple[str, str]]:
-    """Yield each route table of the spec, and the role that changes it, "" for this node's."""
+def _routes(spec: Spec) -> Iterator[tuple[str, str, str]]:
+    """Yield each route's table and address, and the role that changes it, "" for this node's."""
     for address in spec.floating_ips:
         if address.kind is AddressKind.OVERLAY:
             for table in address.route_tables:
-                yield table, address.route_table_role or ""
+                yield table, str(address.private_ip), address.route_table_role or ""
 
 
 def _largest(state: NodeState, spec: Spec) -> NewVolume | None:

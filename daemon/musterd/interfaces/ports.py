@@ -161,9 +161,10 @@ class Cloud(Protocol):
         """Prove by DryRun that this node may do an action to a resource. Raises CloudError.
 
         `action` is one of `REHEARSED`, `about` the resource's id (several instances: with spaces
-        between), `where` the instance to which it would be attached (the interface for addresses
-        and routes), or the zone in which `volume` would be created. `role` is the ARN of a role
-        that would do it, "" for this node's own. A new resource would get what is `inherited`.
+        between; a route: TABLE=ADDRESS), `where` the instance to which it would be attached (the
+        interface for addresses and routes), or the zone in which `volume` would be created. `role`
+        is the ARN of a role that would do it, "" for this node's own. A new resource would get
+        what is `inherited`.
         """
 
     async def probe_assignment(self, interface_id: str, primary: str) -> None:

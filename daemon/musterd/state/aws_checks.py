@@ -59,6 +59,7 @@ class AwsCheck(NamedTuple):
     role: str = ""
     is_untagged: bool = False  # part of the key, so that a change is checked at once
     profile: str = ""  # likewise
+    destination: str = ""  # not part of the key: one route shows the right to the whole table
 
     @property
     def key(self) -> str:
@@ -98,7 +99,8 @@ def _list_checks(state: NodeState) -> Iterator[AwsCheck]:
         role = known.address.route_table_role or ""
         for table in known.address.route_tables:
             if table not in known.missing_tables:
-                yield AwsCheck(Question.ROUTE, table, role, _lacks_tag(state, table), profile)
+                is_untagged, address = _lacks_tag(state, table), str(known.address.private_ip)
+                yield AwsCheck(Question.ROUTE, table, role, is_untagged, profile, address)
         if (name := known.elastic_ip) in state.tagged:
             yield AwsCheck(Question.ELASTIC_IP, state.tagged[name].id, "", _lacks_tag(state, name))
     yield from (AwsCheck(Question.RECORD, each.name) for each in spec.dns_names)

@@ -39,9 +39,10 @@ async def test_an_overlay_route_is_replaced_only_where_it_exists(
     first, second = await running(2)
     table = (await aws.ec2("describe_route_tables"))["RouteTables"][0]["RouteTableId"]
     route = {"RouteTableId": table, "DestinationCidrBlock": OVERLAY}
-    with pytest.raises(ClientError) as refused:
-        await aws.ec2("replace_route", **route, InstanceId=first)
-    assert refusal(refused) == "InvalidRoute.NotFound"
+    for is_dry in (False, True):
+        with pytest.raises(ClientError) as refused:
+            await aws.ec2("replace_route", **route, InstanceId=first, DryRun=is_dry)
+        assert refusal(refused) == "InvalidParameterValue"
     await aws.ec2("create_route", **route, InstanceId=first)
     with pytest.raises(ClientError) as refused:
         await aws.ec2("create_route", **route, InstanceId=second)

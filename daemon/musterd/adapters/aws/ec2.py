@@ -275,7 +275,10 @@ class Ec2(Cloud):
                 )
             except ClientError as error:
                 # Insufficient capacity is not a permission error, and must not block a spare.
-                if error_code(error) not in {"DryRunOperation", "InsufficientInstanceCapacity"}:
+                allowed = {"DryRunOperation", "InsufficientInstanceCapacity"}
+                if action == "ec2:ReplaceRoute":  # nor is a missing route, which has its own check
+                    allowed.add("InvalidParameterValue")
+                if error_code(error) not in allowed:
                     raise
 
         await self._aws.run(rehearse, action)
@@ -361,10 +364,10 @@ def _attempt(
         case "ec2:AssociateAddress":
             client.associate_address(AllocationId=about, NetworkInterfaceId=where, DryRun=True)
         case "ec2:ReplaceRoute":
-            # Never executed; the block is reserved for documentation (RFC 5737).
+            # The address's own route: EC2 may reject even the dry run of one that does not exist.
             client.replace_route(
-                RouteTableId=about,
-                DestinationCidrBlock="192.0.2.1/32",
+                RouteTableId=key,
+                DestinationCidrBlock=f"{value}/32",
                 NetworkInterfaceId=where,
                 DryRun=True,
             )

@@ -188,7 +188,8 @@ async def test_without_an_answer_ec2s_view_is_shown_within_the_policy(
     assert "1 of 3 instances running" in (await web.muster("status"))[1]
     statements = json.loads((AWS / "inspect-policy.json").read_text())["Statement"]
     needed = {action for call in web.calls for action in iam_contract.needed(call)}
-    assert iam_contract.allowed(statements) == needed
+    of_alarms = {x for x in iam_contract.allowed(statements) if x.startswith(("sns", "cloudwatch"))}
+    assert iam_contract.allowed(statements) - of_alarms == needed  # test_alarm_recipients.py
     assert [fault for one in statements for fault in iam_contract.faults(one)] == []
 
 

@@ -6,6 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 
+import aws_contract
 import samples
 from fake_ec2 import Fault, testing
 from muster_common.model.cluster import Candidates, ClusterState
@@ -100,6 +101,20 @@ async def test_overlay_needs_the_right_to_its_table_and_no_source_check(cluster)
     assert f"muster:cluster=web is missing on {name}" in await cluster.errors()
     await cluster.tag(name)
     assert "ec2:ReplaceRoute" in await cluster.errors()
+
+
+async def test_route_is_probed_with_its_own_destination(cluster):
+    table = cluster.region.estate.route_table.route_table_id
+    await cluster.found(
+        Address(IPv4Address("192.168.0.1"), kind=AddressKind.OVERLAY, route_tables=(table,))
+    )
+    route = {"RouteTableId": table, "DestinationCidrBlock": "192.168.0.1/32"}
+    await cluster.admin.ec2("create_route", **route, InstanceId=cluster.nodes[1].instance_id)
+    calls = []
+    with aws_contract.heard(calls.append):
+        await cluster.errors()
+    [probe] = [call.params for call in calls if call.name == "ec2:ReplaceRoute"]
+    assert probe == {**route, "NetworkInterfaceId": cluster.nodes[0].interface_id, "DryRun": True}
 
 
 async def test_elastic_ip_needs_the_right_to_associate_it(cluster):

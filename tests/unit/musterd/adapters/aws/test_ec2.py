@@ -322,7 +322,7 @@ async def test_dry_run_changes_nothing_and_reports_denials(ec2: Ec2, region: Reg
     assert region.estate.instance(one).state.value == "running"
     region.faults.add(Fault(action="ReplaceRoute", code="UnauthorizedOperation", status=403))
     with refused(messages.DENIED, action="ec2:ReplaceRoute"):
-        await ec2.rehearse("ec2:ReplaceRoute", "rtb-1", one)
+        await ec2.rehearse("ec2:ReplaceRoute", "rtb-1=192.168.10.10", one)
 
 
 async def test_only_known_actions_can_be_rehearsed(ec2: Ec2) -> None:
@@ -350,7 +350,7 @@ async def test_moves_are_rehearsed_with_two_interfaces_by_the_primary_one(
     [found] = await ec2.described((one,))
     made = await aws.run(lambda: aws.ec2().allocate_address(Domain="vpc"), "ec2:AllocateAddress")
     table = region.estate.route_table.route_table_id
-    await ec2.rehearse("ec2:ReplaceRoute", table, found.interface_id)
+    await ec2.rehearse("ec2:ReplaceRoute", f"{table}=192.168.10.10", found.interface_id)
     await ec2.rehearse("ec2:AssociateAddress", made["AllocationId"], found.interface_id)
 
 
