@@ -29,7 +29,7 @@ _UNKNOWN = {
     "SignatureDoesNotMatch",
     "UnrecognizedClientException",
 }
-_DENIED = {"AccessDenied", "AccessDeniedException", "UnauthorizedOperation"}
+_DENIED = {"AccessDenied", "AccessDeniedException", "AuthorizationError", "UnauthorizedOperation"}
 _ATTACH = "attach packaging/aws/{} to the user or role that runs this command"
 # Calls that only `muster image roll` makes.
 _ROLLS = {

@@ -166,8 +166,8 @@ Parameters:
   AlarmEmail:
     Type: String
     Default: ""
-    AllowedPattern: "([^@ ]+@[^@ ]+)?"
-    Description: An address to subscribe to the alarm's topic
+    AllowedPattern: "([^@ ]+@[^@ ]+|none)?"
+    Description: An address to subscribe to the alarms' topic; with none, muster doctor does not ask for one
   SystemsManager:
     Type: String
     Default: "yes"
@@ -218,7 +218,7 @@ Rules:
           - !Not [!Equals [!Ref ServiceCidr, ""]]
         AssertDescription: A LoadBalancer needs OverlayAddress and ServiceCidr
   EmailNeedsTheAlarm:
-    RuleCondition: !Not [!Equals [!Ref AlarmEmail, ""]]
+    RuleCondition: !Not [!Contains [["", none], !Ref AlarmEmail]]
     Assertions:
       - Assert: !Equals [!Ref Monitoring, "yes"]
         AssertDescription: AlarmEmail needs Monitoring
@@ -278,7 +278,8 @@ Conditions:
   HasBucket: !Not [!Equals [!Ref Bucket, ""]]
   HasSecondRange: !Equals [!Ref Workload, sap-ascs-ers]
   HasMonitoring: !Equals [!Ref Monitoring, "yes"]
-  HasEmail: !And [!Condition HasMonitoring, !Not [!Equals [!Ref AlarmEmail, ""]]]
+  DeclinesEmail: !Equals [!Ref AlarmEmail, none]
+  HasEmail: !And [!Condition HasMonitoring, !Not [!Equals [!Ref AlarmEmail, ""]], !Not [!Condition DeclinesEmail]]
   HasSystemsManager: !Equals [!Ref SystemsManager, "yes"]
   HasEndpoints: !And [{Condition: HasElasticIp}, !Equals [!Ref VpcEndpoints, "yes"]]
   HasMonitoringEndpoint: !And [{Condition: HasEndpoints}, {Condition: HasMonitoring}]
@@ -396,6 +397,7 @@ Resources:
                     "ec2:VolumeType":
                       - "io1"
                       - "io2"
+                      - "io2a"
                   NumericLessThanEquals:
                     "ec2:VolumeSize": "1024"
                     "ec2:VolumeIops": "10000"
@@ -933,7 +935,8 @@ Resources:
               KmsKeyId: !If [HasVolumeKey, !Ref VolumeKey, !Ref AWS::NoValue]
               VolumeType: gp3
               VolumeSize: !Ref RootVolumeGiB
-              DeleteOnTermination: true
+              # The template has no data volumes, so a database is on this one.
+              DeleteOnTermination: !If [HasPostgresql, false, true]
         TagSpecifications:
           - ResourceType: instance
             Tags:
@@ -1041,6 +1044,10 @@ Resources:
   AlarmTopic:
     Type: AWS::SNS::Topic
     Condition: HasMonitoring
+    Properties:
+      Tags:  # for muster doctor
+        - {Key: "muster:cluster", Value: !Ref ClusterName}
+        - !If [DeclinesEmail, {Key: "muster:alarm-emails", Value: none}, !Ref AWS::NoValue]
 
   AlarmSubscription:
     Type: AWS::SNS::Subscription

@@ -331,6 +331,25 @@ def test_alarm_watches_the_published_metric(region, tmp_path):
     )
 
 
+@pytest.mark.parametrize(("email", "subscribed"), [("", 0), ("none", 0), ("ops@example.com", 1)])
+def test_topic_tells_doctor_whether_a_recipient_was_declined(region, email, subscribed):
+    deployed({**region, "AlarmEmail": email})
+    assert len(boto3.client("sns", "eu-west-1").list_subscriptions()["Subscriptions"]) == subscribed
+    template = cfn_yaml.load(TEMPLATE)
+    cluster, declined = template["Resources"]["AlarmTopic"]["Properties"]["Tags"]
+    assert cluster == {"Key": "muster:cluster", "Value": {"Ref": "ClusterName"}}
+    condition, tag, _ = declined["Fn::If"]
+    assert tag == {"Key": "muster:alarm-emails", "Value": "none"}
+    assert template["Conditions"][condition] == {"Fn::Equals": [{"Ref": "AlarmEmail"}, "none"]}
+
+
+def test_root_volumes_are_encrypted_and_those_of_a_database_are_kept():
+    data = cfn_yaml.load(TEMPLATE)["Resources"]["NodeTemplate"]["Properties"]["LaunchTemplateData"]
+    [root] = (each["Ebs"] for each in data["BlockDeviceMappings"])
+    assert root["Encrypted"] is True
+    assert root["DeleteOnTermination"] == {"Fn::If": ["HasPostgresql", False, True]}
+
+
 def test_backups_and_space_have_alarms_that_older_nodes_do_not_raise():
     resources = cfn_yaml.load(TEMPLATE)["Resources"]
     alarms = [resources[name]["Properties"] for name in ("BackupsFailing", "DiskFilling")]

@@ -14,7 +14,7 @@ from uuid import uuid4
 
 from aiohttp import web
 
-from . import cloudwatch, hosted_zones, s3
+from . import cloudwatch, hosted_zones, notifications, s3
 from .auto_scaling import AutoScaling
 from .backup import Backup
 from .credentials import ADMIN, Caller, Credentials, Keys, signature
@@ -162,14 +162,24 @@ class Services:
             response = await asyncio.to_thread(self._moto, request, body)
             if response.status == 404 and service == "s3" and caller is not None:
                 self._permissions.check_s3(caller, s3.required_for_absence(request))
-            if response.status < 300 and service == "s3":
-                self._tag_new_bucket(request, body)
-            if response.status < 300 and service == "ssm":
-                self._systems_manager.follow(action, body)
-            if response.status < 300 and service == "iam":
-                self._enforce_roles()
+            if response.status < 300:
+                self._follow(service, action, request, body, response)
             self._has_rules |= (service, action) == ("events", "PutRule")
             return response
+
+    def _follow(
+        self, service: str, action: str, request: web.Request, body: bytes, response: web.Response
+    ) -> None:
+        """Add what moto leaves out of a successful request."""
+        if service == "s3":
+            self._tag_new_bucket(request, body)
+        elif service == "ssm":
+            self._systems_manager.follow(action, body)
+        elif service == "iam":
+            self._enforce_roles()
+        elif service == "sns" and (signed := signature(request.headers, request.query)):
+            form = dict(parse_qsl(body.decode()))
+            notifications.follow(self._backend("sns", signed.region), form, response)
 
     def _create_bucket(self, region: str, properties: dict[str, Any]) -> None:
         """Create a stack's bucket. Raises AwsError."""

@@ -19,7 +19,8 @@ EXAMPLE = """example:
 
 It tries the ports between the nodes in both directions, rehearses calls to EC2,
 and checks the settings of EC2 and of this node. It changes nothing.
-It also says whether the cluster survives the loss of a host or a zone.
+It also says whether the cluster survives the loss of a host or a zone,
+and with --cluster whether its alarms reach anybody.
 Exit code 0: no check failed; 4: at least one did."""
 
 
@@ -35,9 +36,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
     """Run the checks and print the result."""
     document: Document
     if remote_options.is_remote(options):
-        from muster.workstation import reports  # lazy import: it loads boto3
-
-        document = reports.fetch(options, context, "doctor")
+        document = _ask_cluster(options, context)
     else:
         document = context.client.preflight()
     checks = rows(document, "checks")
@@ -46,6 +45,19 @@ def run(options: argparse.Namespace, context: Context) -> int:
     else:
         context.say(*draw(document, context.screen(), every=options.all))
     return Exit.FAILED if any(text(c, "outcome") == "error" for c in checks) else Exit.OK
+
+
+def _ask_cluster(options: argparse.Namespace, context: Context) -> Document:
+    """Return a node's checks, and the one that needs the workstation's credentials."""
+    from muster.workstation import alarms, instances, reports, ssm  # lazy import: they load boto3
+
+    document = reports.fetch(options, context, "doctor")
+    found = alarms.check(instances.connect(options, "doctor", ssm.POLICY), options.cluster)
+    if found is None:
+        return document
+    check = {"check": "alarms", "outcome": str(found.severity), "what": found.sentence}
+    checks = [*rows(document, "checks"), check | {"cure": found.fix, "code": found.code}]
+    return {**document, "checks": sorted(checks, key=lambda each: text(each, "outcome") == "ok")}
 
 
 def draw(document: Document, screen: Screen, *, every: bool) -> list[str]:

@@ -16,6 +16,7 @@ from muster_api.constants import Exit
 from muster_api.json_fields import Document, text
 from muster_common.health import commands as health_commands
 from muster_common.health.checks import COMMAND, Target, is_off
+from muster_common.messages.message import Problems, Severity
 
 EXAMPLE = """example; it exits with 0 if passed, 4 if failed, and 130 if interrupted:
   sudo muster drill --target 60s"""
@@ -76,6 +77,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
     if options.plan and options.yes:
         return perform(options.plan, partial(console.finish, stem=None))
     plan = survey()
+    console.warnings = _check_alarms(options)
     if options.dry_run:
         console.show_dry_run(plan)
         return Exit.OK
@@ -101,12 +103,23 @@ def _prove_backups(options: argparse.Namespace, context: Context, console: Conso
         )
     site = sites.open_site(options, context)
     plan = backups.survey(site, options.cluster or names.cluster(), options.service)
+    console.warnings = _check_alarms(options)
     if options.dry_run:
         console.show_dry_run(plan)
         return Exit.OK
     stem = files.choose(options.output, text(plan, "cluster"), context.wall())
     (console.show_plan if options.yes else console.confirm)(plan)
     return backups.run(site, plan, partial(console.finish, stem=stem))
+
+
+def _check_alarms(options: argparse.Namespace) -> Problems:
+    """Return why nobody might hear of a real failure. Only a workstation can look."""
+    if not remote_options.is_forwarded(options):
+        return ()
+    from muster.workstation import alarms, instances, operations  # lazy import: they load boto3
+
+    found = alarms.check(instances.connect(options, "drill", operations.POLICY), options.cluster)
+    return () if found is None or found.severity is Severity.OK else (found,)
 
 
 def _steps(words: str) -> str:

@@ -14,6 +14,7 @@ from muster.errors import ClientError
 from muster_api import json_fields
 from muster_api.constants import Exit
 from muster_api.json_fields import Document
+from muster_common.messages.message import Problems
 
 _EXIT = {document.PASSED: Exit.OK, document.INTERRUPTED: INTERRUPTED}
 
@@ -23,11 +24,13 @@ class Console:
 
     Attributes:
         stop: set once the drill is to stop.
+        warnings: are added to the plan and to the report, and leave the verdict as it is.
     """
 
     def __init__(self, context: Context, *, as_json: bool) -> None:
         self._context, self._as_json = context, as_json
         self.stop = threading.Event()
+        self.warnings: Problems = ()
 
     def say(self, *lines: str) -> None:
         """Print progress."""
@@ -44,12 +47,13 @@ class Console:
 
     def show_plan(self, plan: Document) -> None:
         """Print a plan, before the drill."""
-        self.say(*text.plan(plan, self._context.screen()))
+        self.say(*text.plan(document.add_warnings(plan, self.warnings), self._context.screen()))
 
     def show_dry_run(self, plan: Document) -> None:
         """Print a plan as the command's result."""
         if self._as_json:
-            self._print([json.dumps(plan, indent=2)], is_error=False)
+            shown = document.add_warnings(plan, self.warnings)
+            self._print([json.dumps(shown, indent=2)], is_error=False)
         else:
             self.show_plan(plan)
 
@@ -67,6 +71,7 @@ class Console:
 
     def finish(self, report: Document, stem: Path | None) -> int:
         """Write the files, print the verdict, and return the exit code. Raises ClientError."""
+        report = document.add_warnings(report, self.warnings)
         try:
             written = files.write(stem, report, json_fields.text(report, "node")) if stem else []
         finally:

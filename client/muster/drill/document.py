@@ -10,8 +10,9 @@ from muster.drill.outages import Outage, Sample
 from muster.drill.plan import TESTS, Action, Plan, Step
 from muster.drill.sequence import Outcome, Record, Result
 from muster_api.constants import SCHEMA
+from muster_api.json_fields import Document
 from muster_common.messages import drill as messages
-from muster_common.messages.message import Problem
+from muster_common.messages.message import Problem, Problems
 from muster_common.redaction import redact
 
 PASSED, FAILED, INTERRUPTED, UNFINISHED = "passed", "failed", "interrupted", "unfinished"
@@ -73,6 +74,11 @@ def of_record(
             for each in record.moments
         ],
     }
+
+
+def add_warnings(found: Document, warnings: Problems) -> Document:
+    """Return a plan or a report with these warnings."""
+    return {**found, "warnings": list(map(_problem, warnings))} if warnings else found
 
 
 def verdict(record: Record) -> str:

@@ -82,6 +82,10 @@ def draw(report: Document) -> str:
             f'<div class="state{_MOODS.get(verdict, " odd")}">',
             f"<p><strong>{safe(verdict.capitalize())}</strong></p>",
             f"<p>{_sentence(text(report, 'summary'))}.</p></div>",
+            *(
+                f"<p><strong>Warning:</strong> {safe(text(each, 'detail'))}.</p>"
+                for each in rows(report, "warnings")
+            ),
             *body(report),
             "</html>",
         ]

@@ -90,7 +90,7 @@ def _backup_results(found: Document, screen: Screen) -> list[str]:
 def plan(found: Document, screen: Screen) -> list[str]:
     """Return the lines of a plan."""
     if rows(found, "backups"):
-        return _backup_plan(found, screen)
+        return _backup_plan(found, screen) + _warnings(found, screen)
     service, steps = text(found, "service"), rows(found, "steps")
     holder = text(part(part(found, "placement"), "before"), service)
     subject = f", service {service} on {holder}" if service else ""
@@ -107,7 +107,8 @@ def plan(found: Document, screen: Screen) -> list[str]:
     entries += [("note", text(each, "detail")) for each in rows(found, "notes")]
     crashes = any(text(one, "name") == "crash" and text(one, "description") for one in steps)
     entries.append(("risk", _RISK if crashes else _RISK.partition(".")[0]))
-    return [line for label, words in entries for line in labelled(label, words, screen)]
+    lines = [line for label, words in entries for line in labelled(label, words, screen)]
+    return lines + _warnings(found, screen)
 
 
 def verdict(found: Document, screen: Screen) -> list[str]:
@@ -126,6 +127,14 @@ def verdict(found: Document, screen: Screen) -> list[str]:
     problems = (*failed, *rows(found, "leftovers"), *rows(proof, "notes"))
     for fix in dict.fromkeys(text(each, "fix") for each in problems):
         lines += labelled("next", fix, screen) if fix else []
+    return lines + _warnings(found, screen)
+
+
+def _warnings(found: Document, screen: Screen) -> list[str]:
+    lines = []
+    for each in rows(found, "warnings"):
+        lines += labelled("warning", text(each, "detail"), screen)
+        lines += labelled("next", text(each, "fix"), screen) if text(each, "fix") else []
     return lines
 
 

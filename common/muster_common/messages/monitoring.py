@@ -152,3 +152,46 @@ LINK_DOWN = Message(
     fix="sudo corosync-cfgtool -s; check that link's interface, routes and security groups",
     severity=Severity.WARNING,
 )
+ALARMS_UNCONFIRMED = Message(
+    "alarms-unconfirmed",
+    "the alarms reach nobody",
+    why="{recipients} must first confirm the subscription",
+    fix="open the link in the message from AWS Notifications. It expires after two days;"
+    " `tofu apply` then sends another",
+    severity=Severity.WARNING,
+)
+ALARMS_WITHOUT_RECIPIENT = Message(
+    "alarms-without-recipient",
+    "the alarms reach nobody",
+    why="nobody is subscribed to {topics}, and AWS deletes a subscription that stays unconfirmed",
+    fix="set alarm_emails in main.tf, run `tofu apply`, and confirm AWS's email."
+    ' To go without, write alarm_emails = ["none"]. In the template, it is AlarmEmail',
+    severity=Severity.WARNING,
+)
+ALARMS_DISABLED = Message(
+    "alarms-disabled",
+    "the alarms reach nobody",
+    why="{alarm} has no action, or its actions are disabled",
+    fix="run `tofu apply`, or `aws cloudwatch enable-alarm-actions --alarm-names {alarm}`",
+    severity=Severity.WARNING,
+)
+ALARMS_TOPIC_MISSING = Message(
+    "alarms-topic-missing",
+    "the alarms reach nobody",
+    why="their topic {topics} does not exist",
+    fix="run `tofu apply`, and confirm AWS's email",
+    severity=Severity.WARNING,
+)
+ALARMS_UNCHECKED = Message(
+    "alarms-unchecked",
+    "muster could not look whether the alarms reach anybody",
+    why="{why}",
+    fix="{fix}",
+    severity=Severity.UNPROVEN,
+)
+ALARMS_DELIVERED = Message(
+    "alarms-have-recipient", "the alarms notify {recipients}", severity=Severity.OK
+)
+ALARMS_DECLINED = Message(
+    "alarms-recipient-none", "the alarms have no recipient, by choice", severity=Severity.OK
+)
