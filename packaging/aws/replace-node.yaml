@@ -83,7 +83,8 @@ mainSteps:
                 ebs = dict(wanted.get(name, {}))
                 sizes = (each.get(name, {}).get("VolumeSize", 0) for each in (imaged, wanted))
                 ebs["VolumeSize"] = max(volume["Size"], *sizes)
-                ebs |= {key: volume[key] for key in ("Encrypted", "KmsKeyId") if volume.get(key)}
+                ebs["Encrypted"] = True
+                ebs |= {"KmsKeyId": volume["KmsKeyId"]} if volume.get("KmsKeyId") else {}
                 yield {"DeviceName": name, "Ebs": ebs}
 
         def network(old, template):

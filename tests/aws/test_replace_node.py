@@ -64,6 +64,17 @@ async def test_nothing_is_launched_into_an_unhealthy_cluster(
     assert len(region.describe()) == 3
 
 
+@pytest.mark.usefixtures("cluster")
+async def test_the_successor_of_an_unencrypted_node_is_encrypted(region):
+    root = {"DeviceName": "/dev/xvda", "Ebs": {"Encrypted": False}}
+    template = {"LaunchTemplate": {"LaunchTemplateId": TEMPLATE}, "MinCount": 1, "MaxCount": 1}
+    await testing.Aws(region).ec2("run_instances", **template, BlockDeviceMappings=[root])
+    old = await region.settled(region.describe()[-1].instance_id)
+    given = {"InstanceId": old.instance_id, "ImageId": IMAGE, "LaunchTemplateId": TEMPLATE}
+    new = (await asyncio.to_thread(runbook.play, RUNBOOK, given))["launch.InstanceId"]
+    assert [x.encrypted for x in region.estate.volumes.values() if new in x.attachments] == [True]
+
+
 async def test_the_new_node_keeps_encryption_tenancy_and_the_disabled_check(cluster, region):
     key = "arn:aws:kms:eu-west-1:123456789012:key/1234abcd"
     root = {"Encrypted": True, "KmsKeyId": key, "VolumeSize": 40}

@@ -92,10 +92,11 @@ def _choose_target(volume: Volume, original: VolumeSettings, params: Params) -> 
     if target.size < volume.size:
         raise AwsError("InvalidParameterValue", "New size cannot be smaller than existing size")
     check_volume(kind, target.size, params.get("Iops"), params.get("Throughput"))
-    if (volume.multi_attach or target.multi_attach) and {kind, volume.kind} != {"io2"}:
+    is_modifiable = kind == volume.kind and kind in {"io2", "io2a"}
+    if (volume.multi_attach or target.multi_attach) and not is_modifiable:
         raise AwsError(
             "InvalidParameterCombination",
-            "With Multi-Attach, only io2 volumes can be modified, and their type cannot.",
+            "With Multi-Attach, only io2 and io2a volumes can be modified, and their type cannot.",
         )
     if target.multi_attach != volume.multi_attach and volume.attachments:
         raise AwsError("IncorrectState", f"{volume.volume_id} is not 'available'.")

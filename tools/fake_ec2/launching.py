@@ -9,6 +9,7 @@ from .errors import AwsError, invalid_value
 from .estate import Launch
 from .model import DEFAULT_TYPE, MetadataOptions
 from .query import Params
+from .volume_rules import IOPS, MULTI_ATTACH, WITH_THROUGHPUT
 
 USER_DATA_BYTES = 16384
 
@@ -91,12 +92,14 @@ def _devices(params: Params) -> tuple[Params, ...]:
     devices = tuple(each for each in params.get("BlockDeviceMappings", []) if "Ebs" in each)
     for ebs in (each["Ebs"] for each in devices):
         kind = ebs.get("VolumeType", "gp2")
-        for name, kinds in (("Iops", ("gp3", "io1", "io2")), ("Throughput", ("gp3",))):
+        for name, kinds in (("Iops", IOPS), ("Throughput", WITH_THROUGHPUT)):
             if name in ebs and kind not in kinds:
                 raise AwsError(
                     "InvalidParameterCombination",
                     f"The parameter {name.lower()} is not supported for {kind} volumes.",
                 )
+        if kind in MULTI_ATTACH and "Iops" not in ebs:
+            raise AwsError("MissingParameter", f"The parameter iops must be specified for {kind}")
         if "KmsKeyId" in ebs and not ebs.get("Encrypted"):
             raise AwsError(
                 "InvalidParameterDependency", "The parameter KmsKeyId requires Encrypted to be set."

@@ -87,8 +87,8 @@ def _declare_grow(parser: argparse.ArgumentParser) -> None:
     add("--size", type=gibibytes, metavar="GIB", help="the new size; it cannot be undone")
     add("--keep-larger", action="store_true", help="accept volumes that are larger than --size")
     add("--iops", type=int, metavar="N", help="the new IOPS")
-    add("--throughput", type=int, metavar="MIB", help="the new MiB/s, for gp3")
-    add("--type", choices=("gp3", "io1", "io2"), help="the new volume type")
+    add("--throughput", type=int, metavar="MIB", help="the new MiB/s, for gp3 and gp3a")
+    add("--type", choices=("gp3", "gp3a", "io1", "io2", "io2a"), help="the new volume type")
     add("--device", metavar="NAME", help="default: /dev/sdf or /dev/sdz, as in the module")
 
 

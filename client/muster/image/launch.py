@@ -10,6 +10,7 @@ from muster.aws import Answer, Aws, RefusedByAwsError, tag, tags
 from muster.cli import checking
 from muster.cli.context import Context
 from muster.errors import ClientError
+from muster.image import volumes
 from muster_api.constants import Exit
 from muster_common import polling
 
@@ -116,6 +117,8 @@ def _launch(
 ) -> Answer | None:
     size = str(_checked_size(options, user_data, listed, context))
     params = request(options, user_data, lacking, size)
+    image = volumes.describe_image(aws, options.image)
+    params["BlockDeviceMappings"] = list(volumes.encrypt_all(image).values())
     if options.placement:
         params["Placement"] = {"GroupName": _group(aws, options)}
     what = f"launch {lacking} of {options.count} instances for cluster {options.cluster}"

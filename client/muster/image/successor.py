@@ -11,6 +11,7 @@ from dataclasses import dataclass
 
 from muster.aws import Answer, Aws, RefusedByAwsError, tag
 from muster.errors import ClientError
+from muster.image.volumes import PERFORMANCE, describe_image, encrypt_all
 
 REPLACES = "replaces"  # the tag; muster.aws adds the prefix
 POLL = 2.0  # seconds
@@ -39,10 +40,8 @@ class Successor:
             ClientError: the instance cannot be copied, or EC2 would reject the request.
         """
         self._refuse_foreign()
-        [image] = self.aws.call("ec2", "describe_images", ImageIds=[image_id])["Images"] or [None]
-        if image is None:
-            raise ClientError(f"image {image_id} is deregistered", fix="pass another --image")
-        volumes = self._volumes()
+        image, volumes = describe_image(self.aws, image_id), self._volumes()
+        copied = {each["DeviceName"]: each for each in self._devices(volumes, image)}
         params = {
             "ImageId": image_id,
             "MinCount": 1,
@@ -52,7 +51,7 @@ class Successor:
             **self._settings(),
             **self._processor(),
             "NetworkInterfaces": self._interfaces(),
-            "BlockDeviceMappings": list(self._devices(volumes, image)),
+            "BlockDeviceMappings": list((encrypt_all(image) | copied).values()),
             "TagSpecifications": self._tags(volumes),
         }
         if user_data := self._attribute("userData").get("UserData", {}).get("Value"):
@@ -235,14 +234,12 @@ class Successor:
                 )
             least = imaged.get(device, {}).get("Ebs", {}).get("VolumeSize", 0)
             kind = volume["VolumeType"]
-            tuned = {"gp3": ("Iops", "Throughput"), "io1": ("Iops",), "io2": ("Iops",)}.get(
-                kind, ()
-            )
             ebs = {
                 "VolumeType": kind,
                 "VolumeSize": max(volume["Size"], least),
                 "DeleteOnTermination": volume["DeleteOnTermination"],
-                **_only(volume, ("Encrypted", "KmsKeyId", *tuned)),
+                "Encrypted": True,
+                **_only(volume, ("KmsKeyId", *PERFORMANCE.get(kind, ()))),
             }
             yield {"DeviceName": device, "Ebs": ebs}
 

@@ -27,10 +27,11 @@ from muster_spec.tables.live import Source
 from muster_spec.tables.resources.base import DISK
 from muster_spec.tables.table import Table
 
-# Only these volume types support Multi-Attach, to at most 16 Nitro instances in one zone (EBS user
-# guide, "Attach an EBS volume to multiple instances"); a cluster has 16 nodes at most.
-MULTI_ATTACH = ("io1", "io2")
-# Maximum IOPS per GiB and per volume (EBS user guide, "Provisioned IOPS SSD volumes").
+# Only these volume types support Multi-Attach, to at most 16 Nitro instances in one zone (EC2 API
+# reference, CreateVolume); a cluster has 16 nodes at most.
+MULTI_ATTACH = ("io1", "io2", "io2a")
+# Maximum IOPS per GiB and per volume (EBS user guide, "Provisioned IOPS SSD volumes"). The ratio of
+# io2a is left to EC2.
 _IOPS = {"io1": (50, 64_000), "io2": (1_000, 256_000)}
 # File systems that only one node may mount at a time; gfs2 and ocfs2 are made for several.
 LOCAL = frozenset({"btrfs", "ext2", "ext3", "ext4", "f2fs", "jfs", "vfat", "xfs"})
@@ -122,7 +123,7 @@ def _validate(disk: SharedDisk) -> Iterator[Problem]:
         yield messages.DISK_SOURCE_UNCLEAR(disk=key(disk))
     elif wanted is not None and disk.name is None:
         yield messages.DISK_WITHOUT_NAME()
-    if wanted is None:
+    if wanted is None or wanted.kind not in _IOPS:
         return
     for_each, at_all = _IOPS[wanted.kind]
     most = min(for_each * wanted.size, at_all)

@@ -86,7 +86,7 @@ IOPS_TOO_MANY = Message(
 VOLUME_OF_OTHER_KIND = Message(
     "spec-volume-of-other-kind",
     "[[shared_disk]] {disk}: {volume} is of kind {kind}",
-    "only io1 and io2 support Multi-Attach",
+    "only io1, io2 and io2a support Multi-Attach",
     "create another one with `--volume-type io2 --multi-attach-enabled`",
 )
 VOLUME_WITHOUT_MULTI_ATTACH = Message(
@@ -94,7 +94,7 @@ VOLUME_WITHOUT_MULTI_ATTACH = Message(
     "[[shared_disk]] {disk}: {volume} was created without Multi-Attach",
     fix=(
         "detach it everywhere and run `aws ec2 modify-volume --volume-id {volume}"
-        " --multi-attach-enabled` (io2 only), or create another one"
+        " --multi-attach-enabled` (not for io1), or create another one"
     ),
 )
 VOLUME_NOT_READY = Message(

@@ -14,13 +14,13 @@ VOLUME_ID = r"^vol-(?:[0-9a-f]{8}|[0-9a-f]{17})$"
 class NewVolume:
     """`create` of a shared disk: the Multi-Attach volume to create if none exists.
 
-    Bounds are those of io1 and io2 (EBS user guide, "Provisioned IOPS SSD volumes"), sizes in GiB.
+    Bounds are those of these types (EC2 API reference, CreateVolume), sizes in GiB.
     """
 
     __pydantic_config__: ClassVar[ConfigDict] = STRICT
     size: Annotated[int, Field(ge=4, le=65_536)]
     iops: Annotated[int, Field(ge=100, le=256_000)]
-    kind: Literal["io1", "io2"] = "io2"
+    kind: Literal["io1", "io2", "io2a"] = "io2"
     # Not in the repr, which is part of the client token that all releases must agree on.
     format: Literal["ext4", "xfs"] | None = field(default=None, repr=False)
 

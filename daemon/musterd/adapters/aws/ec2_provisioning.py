@@ -129,6 +129,7 @@ class Ec2Provision(Provision):
                     state=each["State"],
                     vault=each.get("BackupVaultName", ""),
                     error=each.get("StatusMessage", ""),
+                    category=each.get("MessageCategory", ""),
                 )
                 for page in paginator.paginate(ByResourceArn=resource_arn)
                 for each in page["BackupJobs"]
@@ -209,11 +210,8 @@ def build_volume_request(
     inherited = owner_tags.find_common(
         *([(tag["Key"], tag["Value"]) for tag in each.get("Tags", ())] for each in models)
     )
-    # Other volumes follow the account's default.
-    encryption: dict[str, Any] = {"Encrypted": True} if wanted.format else {}
     keys = {each.get("KmsKeyId", "") for each in models}
-    if len(keys) == 1 and (key := keys.pop()):
-        encryption = {"Encrypted": True, "KmsKeyId": key}
+    key = keys.pop() if len(keys) == 1 else ""  # otherwise the account's default
     return {
         "AvailabilityZone": zone,
         "Size": wanted.size,
@@ -221,7 +219,8 @@ def build_volume_request(
         "VolumeType": wanted.kind,
         "MultiAttachEnabled": True,
         "TagSpecifications": [tagged("volume", {**inherited, **tags})],
-        **encryption,
+        "Encrypted": True,
+        **({"KmsKeyId": key} if key else {}),
     }
 
 

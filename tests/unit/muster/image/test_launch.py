@@ -45,6 +45,13 @@ async def test_three_nodes_with_all_that_they_need(muster: Any, aws: Aws, region
         assert (tag["Key"], tag["Value"]) == ("muster:cluster", "web")
 
 
+async def test_root_volumes_are_encrypted(muster: Any, region: Region) -> None:
+    assert (await muster(*WEB, "--count", "2")).code == 0
+    volumes = region.estate.volumes.values()
+    roots = [(at.device, one.encrypted) for one in volumes for at in one.attachments.values()]
+    assert roots == [("/dev/xvda", True)] * 2
+
+
 async def test_repeated_command_launches_nothing(muster: Any, aws: Aws) -> None:
     await muster(*WEB, "--count", "2")
     said = await muster(*WEB, "--count", "2")

@@ -89,7 +89,29 @@ async def test_a_shared_disk_is_left_to_the_daemon(muster, launch, region):
     volume = (await aws.ec2("create_volume", AvailabilityZone=old.zone, **disk))["VolumeId"]
     await aws.ec2("attach_volume", VolumeId=volume, InstanceId=old.instance_id, Device="/dev/sdf")
     assert (await muster(*ROLL)).code == 0
-    assert list(region.estate.volumes) == [volume]
+    new = region.describe()[-1].instance_id
+    attached = [one for one in region.estate.volumes.values() if new in one.attachments]
+    assert [one.attachments[new].device for one in attached] == ["/dev/xvda"]
+    assert {*region.estate.volumes} == {volume, attached[0].volume_id}
+
+
+@pytest.mark.parametrize(
+    "root", [ROOT | {"VolumeType": "gp3a"}, {"VolumeType": "io2a", "VolumeSize": 40, "Iops": 500}]
+)
+async def test_adaptive_volumes_keep_their_performance(muster, launch, region, root):
+    old = await launch(BlockDeviceMappings=[{"DeviceName": "/dev/xvda", "Ebs": root}])
+    before = traits(region, old)
+    assert (await muster(*ROLL)).code == 0
+    assert traits(region, region.describe()[-1]) == before
+
+
+async def test_successor_of_an_unencrypted_node_is_encrypted(muster, launch, region):
+    devices = [{"DeviceName": name, "Ebs": {"VolumeSize": 9}} for name in ("/dev/xvda", "/dev/sdf")]
+    await launch(BlockDeviceMappings=devices)
+    assert (await muster(*ROLL)).code == 0
+    new = region.describe()[-1].instance_id
+    volumes = [one for one in region.estate.volumes.values() if new in one.attachments]
+    assert [one.encrypted for one in volumes] == [True, True]
 
 
 async def test_an_interrupted_roll_still_turns_the_check_off(muster, launch, region):

@@ -60,6 +60,8 @@ SOUND = Volume(VOLUME, "io2", "eu-west-1a", "available", True)
 def test_valid_or_pending_volume_has_no_obstacle() -> None:
     assert shared_disks.hindrances(spec(DISK), {"data": SOUND}, MEMBERS, {}) == ()
     assert shared_disks.hindrances(spec(NEW), {}, MEMBERS, {}) == ()
+    adaptive = replace(SOUND, kind="io2a")
+    assert shared_disks.hindrances(spec(DISK), {"data": adaptive}, MEMBERS, {}) == ()
     attached = replace(SOUND, attachments={one.instance_id: "attached" for one in MEMBERS})
     assert shared_disks.hindrances(spec(DISK), {"data": attached}, MEMBERS, {}) == ()
 
@@ -114,6 +116,7 @@ def test_an_instance_needs_room_for_every_shared_disk_beside_its_own_volumes() -
     [
         (NewVolume(4, 4_000), True),
         (NewVolume(4, 4_001), False),
+        (NewVolume(100, 5_000, "io2a"), True),
         (NewVolume(100, 5_000, "io1"), True),
         (NewVolume(100, 5_001, "io1"), False),
         (NewVolume(2_000, 64_001, "io1"), False),

@@ -70,6 +70,13 @@ async def test_a_volume_gets_the_key_and_the_tags_that_the_nodes_volumes_share(p
         assert (volume.key, volume.tags) == (key, {**TAGS, "CostCenter": "7"})
 
 
+@pytest.mark.parametrize("kind", ["io1", "io2", "io2a"])
+async def test_a_volume_without_a_format_is_encrypted_too(provision, region, kind):
+    made = await provision.create_volume(NewVolume(4, 100, kind), "eu-west-1a", TAGS, "token")
+    volume = region.estate.volumes[made.volume_id]
+    assert (volume.kind, volume.multi_attach, volume.encrypted) == (kind, True, True)
+
+
 async def test_an_allocated_address_is_found_by_all_its_tags(provision: Ec2Provision) -> None:
     assert await provision.elastics(TAGS) == ()
     made = await provision.allocate(TAGS)
