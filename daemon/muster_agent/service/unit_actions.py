@@ -4,7 +4,7 @@ import math
 import time
 from contextlib import suppress
 
-from muster_agent import ocf
+from muster_agent import ocf, role_access
 from muster_agent.service import check_actions, guard, restarts
 from muster_agent.service.check import Check, Results, number
 from muster_agent.service.record import record_path
@@ -25,6 +25,7 @@ def start(unit: Unit, check: Check | None) -> None:
     if guard.await_release(unit.name, unit.pause):
         unit.reload()
     guard.require_data(unit.name)
+    role_access.update_guard()
     Results().remove()
     restarts.end()
     with suppress(OSError):  # with a full /run, a service without it is better than none
