@@ -2,7 +2,8 @@
 
 Sources: AWS Backup API reference; its guide, "Restore an Amazon EFS file system"; for the policy of
 the automatic vault, repost.aws, backup-insufficient-privileges-efs; for the role's rights,
-the managed policy AWSBackupServiceRolePolicyForBackup.
+the managed policies AWSBackupServiceRolePolicyForBackup and ...ForRestores. The guide's "Encryption
+for backups" says that a job without its key can succeed; that it has issues then is assumed.
 """
 
 import json
@@ -25,6 +26,7 @@ from .policy import Policy, Resource
 SERVICE = "backup"
 AUTOMATIC_VAULT = "aws/efs/automatic-backup-vault"
 _INVALID = "InvalidParameterValueException"
+_KEY_ACTIONS = ("kms:DescribeKey", "kms:CreateGrant", "kms:Decrypt", "kms:GenerateDataKey")
 _ROUTES = {
     "DeleteBackupVault": "DELETE /backup-vaults/(?P<Vault>[^/]+)",
     "DeleteRecoveryPoint": "DELETE /backup-vaults/(?P<Vault>[^/]+)/recovery-points/(?P<Arn>.+)",
@@ -43,13 +45,15 @@ Json = dict[str, Any]
 
 @dataclass(frozen=True)
 class RecoveryPoint:
-    """A backup of a file system, or with `error` only a failed job."""
+    """A backup of a file system, or with `error` only a failed job. With `issue` it lacks data."""
 
     arn: str
     vault: str
     resource: str
     began: datetime
     error: str = ""
+    issue: str = ""
+    role: str = ""
 
 
 def route(method: str, path: str) -> tuple[str, dict[str, str]]:
@@ -69,6 +73,7 @@ class Backup:
 
     Attributes:
         vaults: their tags by their names. Stacks add to them.
+        vault_keys: their customer managed keys.
         points: the recovery points, by the ids of their jobs.
         restores: a job's id -> its file system, and when it began.
         job_seconds: for which a job runs.
@@ -78,6 +83,7 @@ class Backup:
         self._assume = assume
         self._estate = estate
         self.vaults: dict[str, dict[str, str]] = {AUTOMATIC_VAULT: {}}
+        self.vault_keys: dict[str, str | None] = {}
         self.points: dict[str, RecoveryPoint] = {}
         self.restores: dict[str, tuple[str, datetime]] = {}
         self.job_seconds = 2.0
@@ -111,6 +117,24 @@ class Backup:
         denied = (name for name, each in needs.items() if not policy.allows(name, [each], {}))
         return next((f"{role} is not authorized to perform {name}" for name in denied), "")
 
+    def _find_key_denial(self, role: str, vault: str, file_system_id: str) -> str:
+        """Return the first right on a customer's key that a role lacks. Raises AwsError."""
+        policy, estate = self._assume(role, "backup.amazonaws.com"), self._estate
+        keys = {
+            "elasticfilesystem": estate.file_systems[file_system_id].key,
+            SERVICE: self.vault_keys.get(vault),
+        }
+        for service, key in keys.items():
+            context = {
+                "kms:GrantIsForAWSResource": "true",
+                "kms:ViaService": f"{service}.{estate.region}.amazonaws.com",
+            }
+            for action in _KEY_ACTIONS if key else ():
+                is_allowed = policy.allows(action, [Resource(key or "", {})], context)
+                if not (is_allowed and estate.key_admits(key, service)):
+                    return f"{role} is not authorized to perform {action} on {key}"
+        return ""
+
     def _start_backup(self, params: Json) -> Json:
         """A job starts even if its role lacks a right, and fails later."""
         vault, resource = self._require_vault(params["BackupVaultName"]), params["ResourceArn"]
@@ -124,20 +148,25 @@ class Backup:
         }
         if source.tags:  # they are copied
             needs["backup:TagResource"] = Resource(arn, {})
-        error = self._find_denial(params["IamRoleArn"], needs)
-        self.points[job] = RecoveryPoint(arn, vault, resource, self._estate.clock(), error)
+        role, now = params["IamRoleArn"], self._estate.clock()
+        error, issue = self._find_denial(role, needs), self._find_key_denial(role, vault, name)
+        self.points[job] = RecoveryPoint(arn, vault, resource, now, error, issue, role)
         return {"BackupJobId": job, "RecoveryPointArn": arn}
 
     def _describe_backup(self, params: Json) -> Json:
         if (point := self.points.get(params["Id"])) is None:
             raise AwsError("ResourceNotFoundException", "Backup job not found")
+        state = "FAILED" if point.error else self._state(point.began)
+        message = "" if state == "RUNNING" else point.error or point.issue
         return {
             "BackupJobId": params["Id"],
             "BackupVaultName": point.vault,
             "CreationDate": point.began.timestamp(),
+            "IamRoleArn": point.role,
+            "MessageCategory": "AccessDenied" if message else "SUCCESS",
             "RecoveryPointArn": point.arn,
-            "State": self._state(point.began),
-        } | ({"State": "FAILED", "StatusMessage": point.error} if point.error else {})
+            "State": state,
+        } | ({"StatusMessage": message} if message else {})
 
     def _list_jobs(self, params: Json) -> Json:
         wanted = params.get("resourceArn")
@@ -191,7 +220,8 @@ class Backup:
         job, target = str(uuid4()), self._require_file_system(metadata.get("file-system-id", ""))
         written = Resource(f"{point.resource.rpartition('/')[0]}/{target}", {})
         actions = ("elasticfilesystem:Restore", "elasticfilesystem:DescribeFileSystems")
-        if denial := self._find_denial(params["IamRoleArn"], dict.fromkeys(actions, written)):
+        denial = self._find_denial(params["IamRoleArn"], dict.fromkeys(actions, written))
+        if denial := denial or self._find_key_denial(params["IamRoleArn"], point.vault, target):
             raise AwsError("AccessDeniedException", denial, HTTPStatus.FORBIDDEN)
         self.restores[job] = (target, self._estate.clock())
         return {"RestoreJobId": job}

@@ -23,12 +23,14 @@ _SCALING_ROLE = (
 _FOR_LAUNCHES = {"CreateGrant", "Decrypt", "GenerateDataKeyWithoutPlaintext"}
 
 
-def make_strict(estate: Estate, *, shares_vpc: bool = True) -> str:
-    """Turn the account into a company's. Return the ARN of its key."""
+def make_strict(estate: Estate, *, shares_vpc: bool = True, is_key_for_ebs: bool = False) -> str:
+    """Turn the account into a company's. Return the ARN of its key, which may admit only EC2."""
     estate.required_tags = frozenset(TAGS)
     estate.vpc_owner = NETWORK_ACCOUNT if shares_vpc else ACCOUNT
     estate.volume_key = _key_arn(estate, "c0ffee00")
     estate.key_admits_scaling = False
+    if is_key_for_ebs:
+        estate.key_services[estate.volume_key] = {"ec2"}
     return estate.volume_key
 
 

@@ -94,6 +94,8 @@ class Efs:
                 raise AwsError("FileSystemAlreadyExists", message, HTTPStatus.CONFLICT)
         if params.get("KmsKeyId") and not params.get("Encrypted"):
             raise AwsError("BadRequest", "KmsKeyId needs Encrypted")
+        if not self._estate.key_admits(params.get("KmsKeyId"), SERVICE):
+            raise AwsError("BadRequest", f"Access to the KMS key {params['KmsKeyId']} is denied")
         made = FileSystem(
             file_system_id=new_id("fs"),
             token=token,

@@ -155,6 +155,8 @@ class Estate:
         # ARN of the customer managed key that encrypts every volume; None: AWS's own key does.
         self.volume_key: str | None = None
         self.key_admits_scaling = True  # otherwise no group can launch an instance
+        # Key -> the services to which its policy limits it with kms:ViaService. Others admit all.
+        self.key_services: dict[str, set[str]] = {}
         self.required_tags: frozenset[str] = frozenset()  # keys, for every caller
         self.vpc_owner = ACCOUNT  # a participant of a shared VPC cannot change routes
         self.subnets = {
@@ -168,6 +170,10 @@ class Estate:
         self.route_table = RouteTable(_fixed_id("rtb", region), [local])
         self._past: deque[tuple[datetime, Estate]] = deque(maxlen=HISTORY_STATES)
         self.changed()
+
+    def key_admits(self, key: str | None, service: str) -> bool:
+        """Return True if a key's policy allows its use through a service. AWS's own keys do."""
+        return service in self.key_services.get(key or "", {service})
 
     def changed(self) -> None:
         """Update the public addresses, and save a snapshot for stale responses."""

@@ -27,22 +27,40 @@ class Retained(NamedTuple):
 
 
 class RecycleBin:
-    """The region's rules, and the volumes that they have retained; both by id."""
+    """The region's rules, and the volumes that they have retained; both by id.
+
+    Attributes:
+        pending_seconds: from the account's first rule until rules work; on AWS, up to 30 minutes.
+        listings: the number of ListRules calls.
+    """
 
     def __init__(self, region: str, clock: Callable[[], datetime]) -> None:
         self._region, self._clock = region, clock
         self.rules: dict[str, dict[str, Any]] = {}
         self.retained: dict[str, Retained] = {}
+        self.pending_seconds = 2.0
+        self.listings = 0
+        self._first_rule: datetime | None = None
+
+    @property
+    def is_active(self) -> bool:
+        """Whether rules retain anything yet."""
+        delay = timedelta(seconds=self.pending_seconds)
+        return self._first_rule is not None and self._clock() >= self._first_rule + delay
 
     def answer(self, request: web.Request, body: bytes) -> web.Response:
-        """Handle one request below /rules or /tags. Raises AwsError."""
+        """Handle one request below /rules, /list-rules or /tags. Raises AwsError."""
         given, name = json.loads(body or b"{}"), request.path.rpartition("/")[2]
         if not 1 <= given.get("RetentionPeriod", {}).get("RetentionPeriodValue", 1) <= _MOST_DAYS:
             raise AwsError("ValidationException", "Volumes are retained for 1 to 7 days")
+        if request.path == "/list-rules":
+            self.listings += 1
+            return web.json_response({"Rules": self._list(given)})
         if (request.method, request.path) == ("POST", "/rules"):
+            self._first_rule = self._first_rule or self._clock()
             name = secrets.token_hex(6)[:11]
             arn = f"arn:aws:rbin:{self._region}:{ACCOUNT}:rule/{name}"
-            self.rules[name] = {"Identifier": name, "RuleArn": arn, "Status": "available"}
+            self.rules[name] = {"Identifier": name, "RuleArn": arn}
         if name not in self.rules:
             raise AwsError("ResourceNotFoundException", "No such rule", HTTPStatus.NOT_FOUND)
         rule = self.rules[name]
@@ -51,7 +69,15 @@ class RecycleBin:
         rule |= given | {"Tags": [each for key, each in tags.items() if key not in removed]}
         if (request.method, request.path) == ("DELETE", f"/rules/{name}"):
             del self.rules[name]
-        return web.json_response(rule)
+        return web.json_response(rule | {"Status": "available" if self.is_active else "pending"})
+
+    def _list(self, asked: dict[str, Any]) -> list[dict[str, Any]]:
+        return [
+            {key: rule[key] for key in ("Identifier", "RetentionPeriod", "RuleArn")}
+            for rule in self.rules.values()
+            if rule["ResourceType"] == asked["ResourceType"]
+            if all(tag in rule.get("ResourceTags", ()) for tag in asked.get("ResourceTags", ()))
+        ]
 
     def offer(self, volume: Volume) -> None:
         """Retain a deleted volume for the longest period of the rules that match it."""
@@ -62,7 +88,7 @@ class RecycleBin:
             for tag in rule.get("ResourceTags", ())
             if (tag["ResourceTagKey"], tag.get("ResourceTagValue")) in volume.tags.items()
         ]
-        if periods:
+        if periods and self.is_active:
             now = self._clock()
             self.retained[volume.volume_id] = Retained(volume, now, now + max(periods))
 

@@ -136,6 +136,7 @@ class Stacks:
                 values[logical] = self._create_vault(
                     stack.evaluate(properties["BackupVaultName"]),
                     properties.get("BackupVaultTags", {}),
+                    properties.get("EncryptionKeyArn"),
                 )
             if resource["Type"] != _FILE_SYSTEM:
                 continue
@@ -152,10 +153,12 @@ class Stacks:
         self._stacks[stack_id] = stack
         return {"StackId": stack_id}
 
-    def _create_vault(self, name: str, tags: dict[str, str]) -> str:
+    def _create_vault(self, name: str, tags: dict[str, str], key: str | None) -> str:
         if name in self._backup.vaults or not re.fullmatch(r"[\w-]{2,50}", name):
             raise AwsError("ValidationError", f"The vault name {name} is invalid or in use")
-        self._backup.vaults[name] = tags
+        if not self._estate.key_admits(key, "backup"):
+            raise AwsError("AccessDenied", f"AWS Backup may not use the key {key}", 403)
+        self._backup.vaults[name], self._backup.vault_keys[name] = tags, key
         return name
 
     def _delete(self, params: Params) -> Answer:

@@ -147,6 +147,9 @@ class ScheduledVolume:
     snapshots: tuple[VolumeSnapshot, ...]
 
 
+AUTOMATIC_VAULT = "aws/efs/automatic-backup-vault"  # EFS's own; it denies restores
+
+
 @dataclass(frozen=True)
 class BackupJob:
     """One job of AWS Backup, from ListBackupJobs."""
@@ -156,6 +159,25 @@ class BackupJob:
     state: str  # RUNNING, COMPLETED, FAILED, ...
     vault: str = ""
     error: str = ""
+    category: str = ""  # MessageCategory
+
+    @property
+    def has_ended(self) -> bool:
+        """Whether its state is final."""
+        return self.state in {"ABORTED", "COMPLETED", "EXPIRED", "FAILED", "PARTIAL"}
+
+    @property
+    def is_complete(self) -> bool:
+        """Whether it has all the data. A job "completed with issues" is COMPLETED too."""
+        has_issues = self.category.upper() != "SUCCESS" if self.category else bool(self.error)
+        return self.state == "COMPLETED" and not has_issues
+
+    @property
+    def failure(self) -> str:
+        """Why it is not complete."""
+        if self.state == "COMPLETED":
+            return f"it has completed with issues, and may lack data: {self.error or self.category}"
+        return self.error or f"its state is {self.state}"
 
 
 @dataclass(frozen=True)

@@ -5,15 +5,11 @@ from collections.abc import Iterator, Sequence
 from muster_api.models import RestorePointStatus
 from muster_common.messages.message import Problem
 from muster_common.messages.stores import restore_points as messages
-from muster_common.model.cloud import BackupJob
+from muster_common.model.cloud import AUTOMATIC_VAULT, BackupJob
 from muster_spec.spec.sections.efs import Efs
 from musterd.state import restore_points
 from musterd.state.node_state import NodeState
 from musterd.status.subjects.timestamps import rfc3339
-
-_AUTOMATIC_VAULT = "aws/efs/automatic-backup-vault"
-_COMPLETED = "COMPLETED"
-_ENDED = frozenset({_COMPLETED, "ABORTED", "EXPIRED", "FAILED", "PARTIAL"})
 
 
 def list_statuses(state: NodeState, wall: float) -> Iterator[RestorePointStatus]:
@@ -33,9 +29,10 @@ def findings(state: NodeState, wall: float) -> Iterator[Problem]:
 
 def _judge(state: NodeState, wall: float) -> Iterator[Problem]:
     for entry, jobs in _list_ended(state):
-        if jobs and jobs[0].state != _COMPLETED and jobs[0].created > _find_creation(state, wall):
-            why = jobs[0].error or f"its state is {jobs[0].state}"
-            yield messages.EFS_BACKUP_FAILED(name=entry.name, job=jobs[0].job_id, why=why)
+        if jobs and not jobs[0].is_complete and jobs[0].created > _find_creation(state, wall):
+            yield messages.EFS_BACKUP_FAILED(
+                name=entry.name, job=jobs[0].job_id, why=jobs[0].failure
+            )
         if (point := _to_status(state, entry, jobs, wall)).overdue:
             why = f"the newest is of {point.time}" if point.time else "no job has completed"
             yield messages.EFS_BACKUP_OVERDUE(name=entry.name, hours=entry.backup_limit, why=why)
@@ -48,15 +45,15 @@ def _list_ended(state: NodeState) -> Iterator[tuple[Efs, list[BackupJob]]]:
     """
     for entry, name in restore_points.list_file_systems(state):
         if name in state.backup_jobs:
-            ended = (job for job in state.backup_jobs[name] if job.state in _ENDED)
-            jobs = (job for job in ended if entry.file_system or job.vault != _AUTOMATIC_VAULT)
+            ended = (job for job in state.backup_jobs[name] if job.has_ended)
+            jobs = (job for job in ended if entry.file_system or job.vault != AUTOMATIC_VAULT)
             yield entry, sorted(jobs, key=lambda job: -job.created)
 
 
 def _to_status(
     state: NodeState, entry: Efs, jobs: Sequence[BackupJob], wall: float
 ) -> RestorePointStatus:
-    newest = next((job for job in jobs if job.state == _COMPLETED), None)
+    newest = next((job for job in jobs if job.is_complete), None)
     since = max(_find_creation(state, wall), newest.created if newest else 0.0)
     return RestorePointStatus(
         store=entry.name,

@@ -23,8 +23,8 @@ OVERDUE, FAILED, AUTOMATIC = (
 OLD_GROUP = GroupMemory(ScalingGroup("web", 3, created=NOW - 100 * HOUR))
 
 
-def job(hours_ago, state="COMPLETED", vault="muster-web-1"):
-    return BackupJob(f"job-{hours_ago}", NOW - hours_ago * HOUR, state, vault)
+def job(hours_ago, state="COMPLETED", vault="muster-web-1", **more):
+    return BackupJob(f"job-{hours_ago}", NOW - hours_ago * HOUR, state, vault, **more)
 
 
 def with_efs(*jobs, age=100, **keys):
@@ -47,6 +47,10 @@ CASES = {
     "never ends": (with_efs(job(40), job(16, "RUNNING")), ["job-40"], [OVERDUE]),
     "first job fails": (with_efs(job(1, "FAILED"), age=2), [""], [FAILED]),
     "expired": (with_efs(job(30), job(9, "EXPIRED"), job(1, "RUNNING")), ["job-30"], [FAILED]),
+    "success": (with_efs(job(1, category="SUCCESS"), job(2, category="Success")), ["job-1"], []),
+    "with issues": (with_efs(job(25), job(1, category="AccessDenied")), ["job-25"], [FAILED]),
+    "only a message": (with_efs(job(25), job(1, error="no key")), ["job-25"], [FAILED]),
+    "always issues": (with_efs(job(1, category="AccessDenied")), [""], [FAILED, OVERDUE]),
     "repaired": (with_efs(job(3, "FAILED"), job(1)), ["job-1"], []),
     "former cluster": (with_efs(job(90), job(66, "FAILED"), age=1), ["job-90"], []),
     "only automatic": (with_efs(job(1, vault=AUTOMATIC)), [""], [OVERDUE]),
