@@ -27,23 +27,9 @@ locals {
       merge({ (stage) = [] }, var.cloud_config)[stage],
     ) if length(commands) > 0
   }
-}
 
-check "database_volume" {
-  assert {
-    condition = alltrue([
-      for directory in local.derived.database_directories : anytrue([
-        for volume in local.data_volumes : startswith("${directory}/", "${volume.path}/")
-      ])
-    ])
-    error_message = "The database is on the root volume, which is deleted with its instance. Set data_volume, and keep the resource's directory below its path."
-  }
-}
-
-# With a database, the volume has a purpose, and `muster check` warns of other known stores.
-check "unshared_volume" {
-  assert {
-    condition     = length(local.data_volumes) == 0 || length(local.derived.database_directories) > 0 || length(local.derived.services_without_data) == 0
-    error_message = "data_volume gives each node an empty disk of its own, so the files of ${join(", ", local.derived.services_without_data)} stay behind at a failover. Give the resource `data` on a [[shared_disk]] or an [[efs]], and remove data_volume. If it keeps nothing of value, set data = false."
-  }
+  databases_on_root = [
+    for directory in local.derived.database_directories : directory
+    if !anytrue([for volume in local.data_volumes : startswith("${directory}/", "${volume.path}/")])
+  ]
 }

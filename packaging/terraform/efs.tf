@@ -72,7 +72,7 @@ resource "aws_cloudformation_stack" "efs" {
         DeletionPolicy      = "Retain"
         UpdateReplacePolicy = "Retain"
 
-        Properties = merge({ for key in ["KmsKeyId"] : key => var.volume_key_arn if var.volume_key_arn != null }, {
+        Properties = merge({ for key in ["KmsKeyId"] : key => var.efs_key_arn if var.efs_key_arn != null }, {
           Encrypted    = true
           BackupPolicy = { Status = "ENABLED" }
           # With bursting throughput, a small file system is limited to 1 MiB/s once its credits are used.

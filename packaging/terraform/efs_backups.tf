@@ -6,6 +6,27 @@ locals {
   efs_vaults     = "${local.arn.backup}:backup-vault:${local.efs_vault_prefix}*"
 
   efs_vault_prefix = "${substr("muster-${var.name}", 0, 39)}-"
+
+  # A file system keeps the key that it was created with, whatever the inputs say.
+  file_system_keys = compact([for each in data.aws_efs_file_system.used : each.kms_key_id])
+  efs_keys         = distinct(compact(concat(local.file_system_keys, [var.efs_key_arn])))
+
+  # Where a file system has the volumes' key, its backups must not fall back to AWS's.
+  vault_keys = compact([var.efs_key_arn, one([for key in distinct(local.file_system_keys) : key if key == var.volume_key_arn])])
+
+  # What AWS's managed policies for backups and restores allow on any key. Without it, a job can
+  # complete without the data.
+  efs_key_statements = [
+    for each in [
+      { Sid = "DescribeKeys", Action = ["kms:DescribeKey"] },
+      {
+        Sid       = "UseKeys"
+        Action    = ["kms:Decrypt", "kms:Encrypt", "kms:GenerateDataKey", "kms:GenerateDataKeyWithoutPlaintext", "kms:ReEncryptFrom", "kms:ReEncryptTo"]
+        Condition = { StringLike = { "kms:ViaService" = [for service in ["backup", "elasticfilesystem"] : "${service}.${data.aws_region.this.region}.*"] } }
+      },
+      { Sid = "GrantKeysToAws", Action = ["kms:CreateGrant"], Condition = { Bool = { "kms:GrantIsForAWSResource" = "true" } } },
+    ] : merge(each, { Effect = "Allow", Resource = local.efs_keys }) if length(local.efs_keys) > 0
+  ]
 }
 
 resource "aws_iam_role" "efs_backups" {
@@ -34,7 +55,7 @@ resource "aws_iam_role_policy" "efs_backups" {
 
   policy = jsonencode({
     Version = "2012-10-17"
-    Statement = [
+    Statement = concat([
       {
         Sid      = "FindFileSystems"
         Effect   = "Allow"
@@ -66,7 +87,7 @@ resource "aws_iam_role_policy" "efs_backups" {
         Action   = ["backup:TagResource"]
         Resource = ["${local.arn.backup}:recovery-point:*"]
       },
-    ]
+    ], local.efs_key_statements)
   })
 }
 
@@ -94,7 +115,7 @@ resource "aws_cloudformation_stack" "efs_backups" {
         DeletionPolicy      = "RetainExceptOnCreate" # a retry needs the name
         UpdateReplacePolicy = "Retain"
 
-        Properties = merge({ for key in ["EncryptionKeyArn"] : key => var.volume_key_arn if var.volume_key_arn != null }, {
+        Properties = merge({ for key in ["EncryptionKeyArn"] : key => local.vault_keys[0] if length(local.vault_keys) > 0 }, {
           BackupVaultName = { Ref = "Vault" }
           BackupVaultTags = local.tags
         })
@@ -106,12 +127,20 @@ resource "aws_cloudformation_stack" "efs_backups" {
         Properties = {
           BackupPlan = {
             BackupPlanName = { Ref = "Vault" }
-            BackupPlanRule = [{
-              RuleName           = "daily"
-              TargetBackupVault  = { Ref = "BackupVault" }
-              ScheduleExpression = "cron(0 3 * * ? *)"
-              Lifecycle          = { DeleteAfterDays = 35 }
-            }]
+            BackupPlanRule = [
+              {
+                RuleName           = "daily"
+                TargetBackupVault  = { Ref = "BackupVault" }
+                ScheduleExpression = "cron(0 3 * * ? *)"
+                Lifecycle          = { DeleteAfterDays = 35 }
+              },
+              # AWS Backup expires only by age, so the last good backup would go while new ones fail.
+              {
+                RuleName           = "monthly"
+                TargetBackupVault  = { Ref = "BackupVault" }
+                ScheduleExpression = "cron(0 3 1 * ? *)"
+              },
+            ]
           }
         }
       }

@@ -128,7 +128,7 @@ resource "aws_launch_template" "node" {
     }
   }
 
-  depends_on = [aws_iam_role_policy.install, aws_rbin_rule.volumes, aws_s3_object.install, terraform_data.efs_ready, terraform_data.grown_volumes]
+  depends_on = [aws_iam_role_policy.install, aws_s3_object.install, terraform_data.saved_data]
 
   lifecycle {
     precondition {

@@ -2,11 +2,13 @@ resource "aws_sns_topic" "alarm" {
   count = var.monitoring ? 1 : 0
 
   name = "muster-${var.name}"
-  tags = local.tags
+
+  # `muster doctor` reads the owner's refusal from this tag.
+  tags = merge(local.tags, { for each in setintersection(var.alarm_emails, ["none"]) : "muster:alarm-emails" => each })
 }
 
 resource "aws_sns_topic_subscription" "email" {
-  for_each = var.alarm_emails
+  for_each = setsubtract(var.alarm_emails, ["none"])
 
   topic_arn = aws_sns_topic.alarm[0].arn
   protocol  = "email"

@@ -4,7 +4,7 @@
 variable "keep_deleted_volumes_days" {
   description = "Keeps the cluster's deleted volumes, such as a replaced node's root volume, in the Recycle Bin for 1 to 7 days, during which they are billed. 0 deletes them at once."
   type        = number
-  default     = 0
+  default     = 7
   nullable    = false
 
   validation {
@@ -13,8 +13,8 @@ variable "keep_deleted_volumes_days" {
   }
 }
 
+# No node depends on it: an account's first rule can take 30 minutes to become active.
 resource "aws_rbin_rule" "volumes" {
-  # Early 6.x providers would reject this type as a constant, even in a resource without instances.
   for_each = toset(var.keep_deleted_volumes_days > 0 ? ["EBS_VOLUME"] : [])
 
   description   = "Deleted volumes of muster cluster ${var.name}"
@@ -30,4 +30,22 @@ resource "aws_rbin_rule" "volumes" {
     retention_period_value = var.keep_deleted_volumes_days
     retention_period_unit  = "DAYS"
   }
+
+  timeouts {
+    create = "60m"
+  }
+}
+
+# `destroy` removes this before the rule, and so deletes the rule after the last root volume.
+resource "terraform_data" "rule_in_use" {
+  input = var.keep_deleted_volumes_days > 0 ? local.step_command : []
+
+  provisioner "local-exec" {
+    when        = destroy
+    on_failure  = continue
+    interpreter = length(self.input) > 0 ? self.input : null
+    command     = length(self.input) > 0 ? "--step=await-deletions" : "exit 0"
+  }
+
+  depends_on = [aws_rbin_rule.volumes]
 }

@@ -180,9 +180,10 @@ data "aws_subnet" "node" {
 }
 
 # Remembers what is fixed at the founding. Later nodes get the founders' size, unless the cluster has
-# shrunk: after the loss of all nodes, their replacements would wait for more than there are.
+# shrunk: after the loss of all nodes, their replacements would wait for more than there are. A record
+# without is_checked is of a cluster from before the rules for new ones, which only warn it.
 resource "terraform_data" "founding" {
-  input = { name = var.name, size = local.size, tag = local.discovery.tag, placement = var.placement, auto_scaling = local.auto_scaling, vpc_id = var.vpc_id }
+  input = { name = var.name, size = local.size, tag = local.discovery.tag, placement = var.placement, auto_scaling = local.auto_scaling, vpc_id = var.vpc_id, is_checked = true }
 
   lifecycle {
     ignore_changes = [input]

@@ -157,10 +157,10 @@ variable "data_volume" {
   }
 
   validation {
-    condition = var.data_volume == null ? true : var.data_volume.type == "gp3" || (
-      contains(["io1", "io2"], var.data_volume.type) && var.data_volume.iops != null && var.data_volume.throughput == null
+    condition = var.data_volume == null ? true : contains(["gp3", "gp3a"], var.data_volume.type) || (
+      contains(["io1", "io2", "io2a"], var.data_volume.type) && var.data_volume.iops != null && var.data_volume.throughput == null
     )
-    error_message = "type must be gp3, or io1 or io2 with iops and without throughput."
+    error_message = "type must be gp3 or gp3a; or io1, io2 or io2a with iops and without throughput."
   }
 
   validation {
@@ -179,12 +179,23 @@ variable "data_volume" {
 }
 
 variable "volume_key_arn" {
-  description = "A customer managed KMS key for the root and data volumes, and for new shared disks and EFS file systems. Also set it if it is the account's default key: nodes need it to start a fenced peer."
+  description = "A customer managed KMS key for the root and data volumes, and for new shared disks. Also set it if it is the account's default key: nodes need it to start a fenced peer."
   type        = string
   default     = null
 
   validation {
     condition     = var.volume_key_arn == null || can(regex("^arn:aws[a-z-]*:kms:[a-z0-9-]+:[0-9]{12}:key/[a-z0-9-]+$", var.volume_key_arn))
+    error_message = "Expected the ARN of a key, not an alias: IAM policies cannot name an alias."
+  }
+}
+
+variable "efs_key_arn" {
+  description = "A customer managed KMS key for new EFS file systems and a new vault for their backups. Its policy must admit EFS and AWS Backup. Existing ones keep their key."
+  type        = string
+  default     = null
+
+  validation {
+    condition     = var.efs_key_arn == null || can(regex("^arn:aws[a-z-]*:kms:[a-z0-9-]+:[0-9]{12}:key/[a-z0-9-]+$", var.efs_key_arn))
     error_message = "Expected the ARN of a key, not an alias: IAM policies cannot name an alias."
   }
 }
@@ -335,18 +346,18 @@ variable "monitoring" {
 }
 
 variable "alarm_emails" {
-  description = "Addresses to subscribe to the alarm's topic. Each must confirm the subscription."
+  description = "Addresses to subscribe to the alarms' topic. Each must confirm the subscription. With `[\"none\"]`, `muster doctor` does not warn that nobody is subscribed."
   type        = set(string)
   default     = []
   nullable    = false
 
   validation {
-    condition     = alltrue([for address in var.alarm_emails : can(regex("^[^@ ]+@[^@ ]+$", address))])
-    error_message = "Expected email addresses."
+    condition     = var.alarm_emails == toset(["none"]) || alltrue([for address in var.alarm_emails : can(regex("^[^@ ]+@[^@ ]+$", address))])
+    error_message = "Expected email addresses, or only \"none\"."
   }
 
   validation {
-    condition     = var.monitoring || length(var.alarm_emails) == 0
+    condition     = var.monitoring || length(setsubtract(var.alarm_emails, ["none"])) == 0
     error_message = "Without monitoring there is no alarm to subscribe to."
   }
 }
@@ -359,7 +370,7 @@ variable "systems_manager" {
 }
 
 variable "iam_role_policies" {
-  description = "The ARNs of further policies for the nodes' role, under names of your choice."
+  description = "The ARNs of further policies for the nodes' role, under names of your choice. Name the account that uses them in `[instance-role] users`, or the metadata guard refuses it."
   type        = map(string)
   default     = {}
   nullable    = false

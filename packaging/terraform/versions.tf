@@ -3,9 +3,10 @@ terraform {
   required_version = ">= 1.11"
 
   required_providers {
+    # Early 6.x releases reject a Recycle Bin rule for volumes.
     aws = {
       source  = "hashicorp/aws"
-      version = ">= 6.0"
+      version = ">= 6.25"
     }
     external = {
       source  = "hashicorp/external"

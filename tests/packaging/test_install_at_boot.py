@@ -58,7 +58,7 @@ def test_downloader_has_the_syntax_of_rhel_8s_python():
     assert all(isinstance(each, ast.Name | ast.Constant) for each in annotations)
 
 
-def boot(root, *, failing="none", times=0, provision="provision"):
+def boot(root, *, failing="none", times=0, provision="provision", file="muster.deb"):
     """Run install.sh while a step fails so often; return the exit code and the steps."""
     folder, script = root / "var/lib/muster-install", root / "muster-install"
     for each in (folder, root / "bin"):
@@ -70,13 +70,16 @@ def boot(root, *, failing="none", times=0, provision="provision"):
         is_silent = name in {"sleep", "sync"}
         (root / "bin" / name).write_text("#!/bin/sh\n" + ("" if is_silent else logged + fails))
         (root / "bin" / name).chmod(0o755)
+    python = root / "bin/python3"
+    python.write_text(python.read_text().replace("\n", "\numask > umask\n", 1))
     (root / "bin/sync").write_text("#!/bin/sh\nrm -f unsynced\n")
     (folder / "provision.sh").write_text(provision)
     (folder / "settings").write_text("REGION='r'\nURL='u'\nMOUNT='mount'\n")
-    (folder / "SHA256SUMS").write_text("0  muster.deb\n")
+    (folder / "SHA256SUMS").write_text(f"0  {file}\n")
     text = (FILES / "install.sh").read_text().replace("left=30", "left=3")
     script.write_text(re.sub("/(?=etc/|var/)", f"{root}/", text))
-    done = subprocess.run(["sh", script], cwd=root, env={"PATH": f"{root}/bin:{os.defpath}"})
+    environment = {"PATH": f"{root}/bin:{os.defpath}"}
+    done = subprocess.run(["sh", script], cwd=root, env=environment, umask=0o022)
     return done.returncode, (root / "log").read_text().split()
 
 
@@ -91,6 +94,12 @@ def test_musterd_starts_after_the_installation_and_the_mount(tmp_path):
 def test_failed_download_runs_nothing_and_is_repeated_at_the_next_boot(tmp_path):
     assert boot(tmp_path, failing="python3", times=3) == (1, ["python3:held"] * 3)
     assert (tmp_path / "muster-install").exists()
+
+
+@pytest.mark.parametrize(("file", "umask"), [("script", 0o077), ("muster.deb", 0o022)])
+def test_only_root_can_read_the_owners_script(tmp_path, file, umask):
+    assert boot(tmp_path, file=file)[0] == 0
+    assert int((tmp_path / "umask").read_text(), 8) == umask
 
 
 def test_generated_files_are_synced_while_the_installation_runs(tmp_path):

@@ -34,7 +34,9 @@ def init(region, scratch, service, *options):
     """Return OpenTofu in the new folder, and the command's output."""
     command = [sys.executable, "-m", "muster", "init", service, scratch / "db", *options]
     said = subprocess.check_output(
-        [*command, "--region=eu-west-1"], env=testing.environment(region), text=True
+        [*command, "--region=eu-west-1", "--alarm-email=none"],
+        env=testing.environment(region),
+        text=True,
     )
     tofu = Tofu.initialized(scratch / "db", scratch)
     tofu.use_region(region)

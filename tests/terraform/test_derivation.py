@@ -63,6 +63,7 @@ recipient = [{ value = "default" }]
 id = "db"
 agent = "ocf:heartbeat:pgsqlms"
 options = { pgport = 5433 }
+data = false
 [[resource]]
 id = "orders"
 agent = "ocf:muster:postgresql"
@@ -96,8 +97,12 @@ SPELLINGS = {
         Corosync = { Links = "2" }
         Secret = { Source = "FILE" }
         Address = [{ KIND = " OVERLAY", Private-IP = "192.168.1.1", Route-Tables = ["UPPER"] }]
-        Resource = { ID = "db", Agent = "ocf:heartbeat:pgsql", Options = { pgport = "5433" } }
         Shared-Disk = { Volume = "VOL-0123456789ABCDEF0" }
+        [Resource]
+        ID = "db"
+        Agent = "ocf:heartbeat:pgsql"
+        Data = false
+        Options = { pgport = "5433" }
     """,
 }
 MAPPINGS = {
@@ -114,9 +119,9 @@ MAPPINGS = {
           { id = "a", agent = "ocf:pacemaker:controld" },
           { id = "b", agent = "ocf:linbit:drbd", options = { drbd_resource = "r0" } },
           { id = "c", agent = "ocf:mssql:ag" },
-          { id = "d", agent = "ocf:heartbeat:pgsql" },
+          { id = "d", agent = "ocf:heartbeat:pgsql", data = false },
           { id = "e", agent = "SAPInstance", options = { InstanceName = "S4H_ASCS20_sap" } },
-          { id = "f", agent = "systemd:postgresql" },
+          { id = "f", agent = "systemd:postgresql", data = false },
         ]
     """,
 }
@@ -142,7 +147,7 @@ module "each" {
   subnet_ids     = [var.common.subnet]
   image_id       = var.common.image
   client_cidrs   = ["10.0.0.0/8"]
-  data_volume    = var.cases[each.key].name == "features" ? { size_gib = 1 } : null
+  data_volume    = var.cases[each.key].has_database ? { size_gib = 1 } : null
   volume_key_arn = var.cases[each.key].name == "features" ? var.common.key : null
   secret_key_arn = var.cases[each.key].name == "own" ? var.common.key : null
   topic_key_arns = var.cases[each.key].name == "features" ? [var.common.key] : []
@@ -203,6 +208,9 @@ async def root(region, scratch, main, files, mappings):
         cases[f"file-{name}"] = {"name": cluster, "spec": {}, "file": f"{name}.toml"}
     for name, text in mappings.items():
         cases[f"hcl-{name}"] = {"name": name, "spec": tomllib.loads(filled(text)), "file": None}
+    for name, text in (*files.items(), *mappings.items()):
+        for case in cases.keys() & {f"file-{name}", f"hcl-{name}"}:
+            cases[case]["has_database"] = "ocf:muster:postgresql" in text
     subnet = next(iter(region.estate.subnets))
     common = {"vpc": region.estate.vpc_id, "subnet": subnet, "image": IMAGES[0].image_id}
     tofu.variables = {"cases": cases, "common": {**common, "key": KEY}}

@@ -19,7 +19,7 @@ CASES = {
     "bare": ("nginx", ""),
     "debian": (f"nginx {NETWORK} --region=us-east-2 --tag=Team=shop --tag=a:b=", DEB),
     "rhel": (f"postgresql {NETWORK} --image=ami-1", ARM_RPM),
-    "rhel-8": ("postgresql --base=rhel-8 --add-repositories", ARM_RPM),
+    "rhel-8": ("postgresql --base=rhel-8 --no-archive", ARM_RPM),
     "postgresql-zones": ("postgresql --survive-zone-loss", DEB),
     "disk": (f"mariadb {UNIT} --data=/var/lib/mysql", DEB),
     "ports": ("shop --port=80,443,53 --port=7000-7009 --data=/srv/a --data=/srv/b", ""),
@@ -32,6 +32,7 @@ def folder(request, tmp_path):
     words, package = CASES[request.param]
     service, *options = words.split()
     options += ["--package", package_in(tmp_path, package)] if package else []
+    options.append("--alarm-email=on-call@example.com")
     made = tmp_path / "made"
     subprocess.run([sys.executable, "-m", "muster", "init", service, made, *options], check=True)
     return made

@@ -14,6 +14,7 @@ from cfnlint import api as cfn_lint
 
 import aws_cli
 import iam_contract
+from fake_ec2 import company
 from fake_ec2.model import ACCOUNT, IMAGES
 from fake_ec2.testing import aws as aws
 from fake_ec2.testing import ca_directory as ca_directory
@@ -124,7 +125,7 @@ def restore_as_in_the_manual(tofu, region):
 async def test_file_system_outlives_its_cluster_and_serves_the_next(region, tmp_path):
     def check():
         cluster = Cluster(region, tmp_path, spec=on("files", "efs"))
-        cluster.changed(volume_key_arn=KEY).apply()
+        cluster.changed(efs_key_arn=KEY).apply()
         [kept] = region.estate.file_systems.values()
         ids = {"files": kept.file_system_id}
         assert (kept.encrypted, kept.key, kept.has_backups) == (True, KEY, True)
@@ -136,6 +137,9 @@ async def test_file_system_outlives_its_cluster_and_serves_the_next(region, tmp_
         stacks = [each for each in state if each["type"] == "aws_cloudformation_stack"]
         templates = [each["instances"][0]["attributes"]["template_body"] for each in stacks]
         assert [cfn_lint.lint(each, regions=["eu-west-1"]) for each in templates] == [[], []]
+        [plan] = filter(None, (json.loads(each)["Resources"].get("Plan") for each in templates))
+        rules = plan["Properties"]["BackupPlan"]["BackupPlanRule"]
+        assert [each.get("Lifecycle") for each in rules] == [{"DeleteAfterDays": 35}, None]
         [role] = (
             x for x in state if (x["type"], x["name"]) == ("aws_iam_role_policy", "efs_backups")
         )
@@ -143,6 +147,7 @@ async def test_file_system_outlives_its_cluster_and_serves_the_next(region, tmp_
         assert [fault for each in statements for fault in iam_contract.faults(each)] == []
         restore_as_in_the_manual(cluster.tofu, region)
         assert [target for target, _ in region.backup.restores.values()] == [kept.file_system_id]
+        assert [each.issue for each in region.backup.points.values()] == [""]
 
         defaults = 'provider "aws" {\ndefault_tags {\ntags = { Owner = "ops" }\n}\n}\n'
         (cluster.tofu.folder / "provider.tf").write_text(defaults)
@@ -156,7 +161,9 @@ async def test_file_system_outlives_its_cluster_and_serves_the_next(region, tmp_
         assert {each.vault for each in region.backup.points.values()} < region.backup.vaults.keys()
 
         region.calls.clear()
-        cluster.changed().apply()
+        cluster.changed(volume_key_arn=KEY).apply()  # as 0.6.0 named the file system's key
+        assert [*region.backup.vault_keys.values()] == [KEY, KEY]
+        restore_as_in_the_manual(cluster.tofu, region)
         assert [*region.estate.file_systems.values()] == [kept]
         assert_ready_before_nodes(region, kept)
         assert cluster.user_data()["muster"]["efs-ids"] == ids
@@ -359,14 +366,28 @@ async def test_shared_disk_gets_snapshots_and_is_never_left_behind_silently(regi
     assert volume in region.estate.volumes
 
 
-async def test_service_on_data_volume_is_warned_of(region, tmp_path):
+async def test_service_that_leaves_its_files_behind_is_refused_unless_it_runs(region, tmp_path):
     def check():
-        known, unknown = JENKINS, JENKINS | {"id": "app", "agent": "systemd:shop"}
+        services = [JENKINS, JENKINS | {"id": "app", "agent": "systemd:shop"}]
         cluster = Cluster(region, tmp_path, data_volume={"size_gib": 1})
-        warnings = cluster.plan(spec={"resource": [known, unknown]})[1]
-        named = re.search("the files of (.*?) stay behind", warnings)[1]
-        assert sorted(named.split(", ")) == ["app", "ci"]
-        declared = [each | {"data": False} for each in (known, unknown)]
+        refusal = cluster.refusal(spec={"resource": services}).partition("refuses the spec")[2]
+        assert {"ci", "app"} <= {*re.findall(r"\w+", refusal)}
+        declared = [each | {"data": False} for each in services]
         assert cluster.plan(spec={"resource": declared})[1] == ""
 
+        cluster.tofu.apply("-target=terraform_data.founding")
+        state = cluster.tofu.state()
+        assert "is_checked" in state
+        (cluster.tofu.folder / "terraform.tfstate").write_text(state.replace("is_checked", "other"))
+        assert cluster.plan(spec={"resource": services})[0] == set()
+
     await asyncio.to_thread(check)
+
+
+async def test_volumes_key_reaches_neither_efs_nor_the_vault(region, tmp_path):
+    key = company.make_strict(region.estate, shares_vpc=False, is_key_for_ebs=True)
+    cluster = Cluster(region, tmp_path, spec=on("files", "efs"), tags=company.TAGS)
+    await asyncio.to_thread(cluster.changed(volume_key_arn=key).apply)
+    [made] = region.estate.file_systems.values()
+    assert (made.encrypted, made.key, [*region.backup.vault_keys.values()]) == (True, None, [None])
+    assert {(each.encrypted, each.key) for each in region.estate.volumes.values()} == {(True, key)}

@@ -3,6 +3,7 @@
 import asyncio
 
 import pytest
+from tests.terraform.test_install import resolve_s3_control
 
 from fake_ec2 import testing
 from fake_ec2.model import IMAGES
@@ -31,10 +32,12 @@ TARGETS = [
 async def test_nodes_would_find_a_target_group_that_suits_them(region, tmp_path, monkeypatch):
     tofu = await asyncio.to_thread(Tofu.prepared, tmp_path, "examples/zone-loss")
     tofu.use_region(region)
+    resolve_s3_control(tofu)
     tofu.variables = {
         "vpc_id": region.estate.vpc_id,
         "subnet_ids": [*region.estate.subnets],
         "image_id": IMAGES[0].image_id,
+        "bucket": "amzn-s3-demo-bucket",
     }
     await asyncio.to_thread(tofu.apply, *TARGETS)
 

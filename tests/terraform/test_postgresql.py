@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+import secrets
 
 import pytest
 from tests.terraform.test_auto_scaling import until, waiting
@@ -24,6 +25,19 @@ SNAPSHOT, LIST, WAIT, DESTROY, APPLY = read_recipe("reference/terraform", "Resto
 BUCKET = "postgres-archive"
 
 
+async def assert_password_stays_out(region, aws, tofu):
+    """Create the login as the agent does. Neither a plan nor the next state may have it."""
+    password = secrets.token_hex(16)
+    name, login = "muster/postgres/db", json.dumps({"username": "app", "password": password})
+    await aws.call("secretsmanager", "create_secret", Name=name, SecretString=login)
+    region.calls.clear()
+    plan = json.dumps(await asyncio.to_thread(tofu.plan))
+    await asyncio.to_thread(tofu.apply, "plan")
+    assert name in tofu.state()  # in the nodes' policy, so this is the cluster's secret
+    assert password not in plan + tofu.state()
+    assert "mst1_" not in plan + tofu.state()  # nor the token
+
+
 async def test_destroyed_cluster_returns_from_a_snapshot_of_a_kept_volume(region, aws, tmp_path):
     async def list_data_volumes():
         [group] = region.auto_scaling.groups.values()
@@ -42,6 +56,7 @@ async def test_destroyed_cluster_returns_from_a_snapshot_of_a_kept_volume(region
     await asyncio.to_thread(tofu.apply)
     old = await list_data_volumes()
     assert len({each["AvailabilityZone"] for each in old}) == 3
+    await assert_password_stays_out(region, aws, tofu)
 
     tofu.environment["TF_INPUT"] = "1"
     await asyncio.to_thread(typed.type_in, tofu, DESTROY)  # also how the nodes are lost

@@ -14,6 +14,8 @@ from tests.terraform.test_kept_data import Cluster, on, restore_as_in_the_manual
 
 import aws_cli
 import rehearsed
+from fake_ec2.backup import RecoveryPoint
+from fake_ec2.model import ACCOUNT
 from fake_ec2.testing import aws as aws
 from fake_ec2.testing import ca_directory as ca_directory
 from fake_ec2.testing import machines as machines
@@ -63,7 +65,7 @@ async def test_running_cluster_gains_the_recycle_bin_and_its_backups_are_watched
 ):
     volume = {"size_gib": 1, "snapshots": {"every_hours": 6}}
     cluster = Cluster(region, tmp_path, data_volume=volume, monitoring=True, node_count=2)
-    await asyncio.to_thread(cluster.changed().apply)
+    await asyncio.to_thread(cluster.changed(keep_deleted_volumes_days=0).apply)
     nodes, recycle_bin = dict(region.estate.instances), region.estate.recycle_bin
     assert recycle_bin.rules == {}
     [alarms] = (x for x in json.loads(cluster.tofu.state())["resources"] if x["name"] == "warning")
@@ -79,7 +81,7 @@ async def test_running_cluster_gains_the_recycle_bin_and_its_backups_are_watched
     assert (watched.every_hours, region.estate.volumes[watched.volume.volume_id].size) == (6, 1)
 
     [by_count] = (await aws.call("dlm", "get_lifecycle_policies"))["Policies"]
-    tofu = cluster.changed(keep_deleted_volumes_days=7, keep_snapshots_days=7)
+    tofu = cluster.changed(keep_snapshots_days=7)
     await asyncio.to_thread(tofu.apply)
     assert await asyncio.to_thread(tofu.changes) == {}
     assert region.estate.instances.keys() == nodes.keys()
@@ -101,7 +103,7 @@ async def test_running_cluster_gains_the_recycle_bin_and_its_backups_are_watched
     [retained] = recycle_bin.list_unexpired()
     assert retained.exits - retained.entered == timedelta(days=7)
     await asyncio.to_thread(tofu.apply, "-destroy")
-    assert recycle_bin.rules == {}
+    assert (recycle_bin.rules, len(recycle_bin.list_unexpired())) == ({}, 2)  # the last node's too
 
 
 async def leave_behind(aws, name):
@@ -112,7 +114,11 @@ async def leave_behind(aws, name):
     )
     tags["ResourceType"] = "snapshot"
     await aws.ec2("create_snapshot", VolumeId=made["VolumeId"], TagSpecifications=[tags])
-    await aws.call("efs", "create_file_system", Tags=tags["Tags"])
+    files = await aws.call("efs", "create_file_system", Tags=tags["Tags"])
+    backup, vault = aws.region.backup, f"muster-{name}-1"
+    backup.vaults[vault] = {"muster:cluster": name}
+    arn = f"arn:aws:backup:eu-west-1:{ACCOUNT}:recovery-point:{name}"
+    backup.points[name] = RecoveryPoint(arn, vault, files["FileSystemArn"], made["CreateTime"])
     await aws.call("secretsmanager", "create_secret", Name=f"muster/{name}/db", SecretString="{}")
 
 
@@ -149,6 +155,7 @@ async def test_archives_bucket_outlives_destroy_until_the_recipe_deletes_all(
     await type_in(region, DELETE_ALL, CLUSTER="db")
     region.efs.delay_index()
     assert [*estate.volumes, *estate.snapshots, *estate.file_systems] == others
+    assert [*region.backup.points] == ["db2"]
     assert (await aws.call("s3", "list_buckets"))["Buckets"] == []
     secrets = await aws.call("secretsmanager", "list_secrets", IncludePlannedDeletion=True)
     assert [each["Name"] for each in secrets["SecretList"]] == ["muster/db2/db"]

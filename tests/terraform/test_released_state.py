@@ -1,13 +1,14 @@
 """The states that users may hold keep their resources."""
 
 import asyncio
+import json
 import shutil
 from pathlib import Path
 
 import pytest
 
 from by_commit import choose
-from fake_ec2.model import IMAGES
+from fake_ec2.model import ACCOUNT, IMAGES
 from fake_ec2.testing import ca_directory as ca_directory
 from fake_ec2.testing import machines as machines
 from fake_ec2.testing import region as region
@@ -22,8 +23,9 @@ ALARMS = {
     f'module.cluster.aws_cloudwatch_metric_alarm.warning["{each}"]': "create"
     for each in ("backups", "space")
 }
+RULE = {'module.cluster.aws_rbin_rule.volumes["EBS_VOLUME"]': "create"}
 NODE_POLICY = {"module.cluster.aws_iam_role_policy.node": "update"}
-# Release -> the planned changes besides the alarms.
+# Release -> the planned changes besides the alarms and the rule.
 EARLIER = {
     "0.2.0": NODE_POLICY | {"module.cluster.aws_iam_role_policy.systems_manager[0]": "update"},
     "0.3.0": NODE_POLICY,
@@ -117,9 +119,8 @@ async def test_depends_on_gives_one_error_with_the_advice(region, tmp_path):
     assert "launch_after" in refused.stderr
 
 
-@pytest.mark.parametrize("release", ["0.6.0", *choose([*EARLIER], 1)])
-async def test_state_keeps_its_resources(region, tmp_path, release):
-    tofu = root(release, region, tmp_path)
+def with_state(release, region, scratch):
+    tofu = root(release, region, scratch)
     [state] = (RELEASED / release).glob("*.tfstate.json")
     shutil.copyfile(state, tofu.folder / "terraform.tfstate")
     if release in FILE_SYSTEMS:
@@ -127,7 +128,36 @@ async def test_state_keeps_its_resources(region, tmp_path, release):
         used.file_system_id = FILE_SYSTEMS[release]
         used.tags = {"muster:cluster": "ci", "muster:efs": "files"}
         region.estate.file_systems = {used.file_system_id: used}
-    expected = ALARMS | EARLIER[release] if release in EARLIER else {}
+    return tofu
+
+
+async def test_file_system_and_vault_with_the_volumes_key_stay(region, tmp_path):
+    tofu, key = with_state("0.6.0", region, tmp_path), f"arn:aws:kms:eu-west-1:{ACCOUNT}:key/1"
+    [used] = region.estate.file_systems.values()
+    used.encrypted, used.key = True, key
+    state, main = tofu.folder / "terraform.tfstate", tofu.folder / "main.tf"
+    stored = json.loads(state.read_text())
+    for stack in (x for x in stored["resources"] if x["type"] == "aws_cloudformation_stack"):
+        attributes = stack["instances"][0]["attributes"]
+        template = json.loads(attributes["template_body"])
+        for name, field in (("FileSystem", "KmsKeyId"), ("BackupVault", "EncryptionKeyArn")):
+            if name in template["Resources"]:
+                template["Resources"][name]["Properties"][field] = key
+        attributes["template_body"] = json.dumps(template)
+    state.write_text(json.dumps(stored))
+    main.write_text(main.read_text().replace("  tags ", f'  volume_key_arn = "{key}"\n  tags '))
+
+    planned = (await asyncio.to_thread(tofu.plan, "-refresh=false"))["resource_changes"]
+    found = {x["address"]: x["change"] for x in planned if x["type"].startswith("aws_")}
+    assert [name for name, change in found.items() if "delete" in change["actions"]] == []
+    assert [x["actions"] for name, x in found.items() if "_stack." in name] == [["no-op"]] * 2
+    assert key in found["module.cluster.aws_iam_role_policy.efs_backups[0]"]["after"]["policy"]
+
+
+@pytest.mark.parametrize("release", ["0.6.0", *choose([*EARLIER], 1)])
+async def test_state_keeps_its_resources(region, tmp_path, release):
+    tofu = with_state(release, region, tmp_path)
+    expected = ALARMS | RULE | EARLIER[release] if release in EARLIER else {}
     assert await changes(tofu, "-refresh=false") == expected
     if release == "0.3.0":
         assert set((await changes(tofu, "-refresh=false", "-destroy")).values()) == {"delete"}

@@ -53,6 +53,7 @@ def shell(checkout, region, tmp_path):
         (tmp_path / name).symlink_to(checkout / name)
     path = (*map(os.path.dirname, (sys.executable, shutil.which("tofu"))), os.defpath)
     variables = {"PATH": ":".join(path), "HOME": str(tmp_path), "VPC": region.estate.vpc_id}
+    variables["EMAIL"] = "on-call@example.com"
     made = Tofu(tmp_path, variables | {"AWS_EC2_METADATA_DISABLED": "true"})
     made.use_region(region)
     return made

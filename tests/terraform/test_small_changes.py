@@ -31,13 +31,14 @@ HARMLESS = {
     "client_cidrs": [C, B, A],
     "cloud_config": {"packages": ["jq"]},
     "data_volume": {"size_gib": 1},
+    "efs_key_arn": KEY,
     "has_vpc_endpoints": True,
     "iam_role_policies": {"other": POLICY},
     "idle_timeout_seconds": 3600,
     "image_id": IMAGES[1].image_id,
     "install": {"package": PACKAGE},
     "instance_type": "m7i.large",
-    "keep_deleted_volumes_days": 7,
+    "keep_deleted_volumes_days": 3,
     "keep_snapshots_days": 7,
     "key_name": "other",
     "launch_after": ["anything"],
@@ -65,7 +66,7 @@ HARMLESS = {
     "spec.fencing": {"agent": "fence_aws"},
     "spec.monitoring": {"cloudwatch": True},
     "spec.resource": [
-        {"id": "db", "agent": "ocf:heartbeat:pgsql"},
+        {"id": "db", "agent": "ocf:heartbeat:pgsql", "data": False},
         {"id": "ci", "agent": "systemd:ci", "data": {"directory": "/srv/ci", "on": "files"}},
     ],
     "spec.stonith": [{"id": "kdump", "agent": "fence_kdump"}],
@@ -91,6 +92,7 @@ REMOVALS = [
         {"systems_manager": False},
         {"aws_iam_role_policy.systems_manager[0]", "aws_ssm_document.inspect[0]"},
     ),
+    ({"keep_deleted_volumes_days": 0}, {'aws_rbin_rule.volumes["EBS_VOLUME"]'}),
     ({"node_count": 3}, {"aws_instance.node[3]", "aws_instance.node[4]"}),
 ]
 

@@ -34,6 +34,7 @@ async def test_folder_is_valid_has_no_password_and_its_disk_grows(region, tmp_pa
     package_in(home / "dist")
     path = f"{Path(sys.executable).parent}:{os.defpath}"
     own = {"PATH": path, "HOME": str(home), "VPC": region.estate.vpc_id}
+    own["EMAIL"] = "on-call@example.com"
     shell = Tofu(home, rehearsed.environment(region) | own)
     init, grow = (block_with(PAGE, words)[0] for words in ("muster init", "size = 30"))
     for command in (

@@ -109,6 +109,7 @@ async def test_new_module_keeps_every_resource_and_starts_a_roll(region, aws, sh
     await asyncio.to_thread(upgrade_module, shell, package)
     assert before - list_resources(shell) == set()
     assert len(group.refreshes) == 1
+    assert len((await aws.ec2("describe_snapshots", OwnerIds=["self"]))["Snapshots"]) == 3
     [bucket] = (name for kind, name in before if kind == "aws_s3_bucket")
     stored = await aws.call("s3", "head_object", Bucket=bucket, Key="muster.deb")
     assert stored["ContentLength"] == len(content)

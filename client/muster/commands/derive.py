@@ -1,4 +1,4 @@
-"""`muster derive`: answers the Terraform module's questions about a spec."""
+"""`muster derive`: answers the Terraform module's questions, and runs its steps."""
 
 import argparse
 import json
@@ -14,7 +14,7 @@ from muster_api.constants import Exit
 EXAMPLE = """The Terraform module runs muster derive as a data source; you need not.
 It reads a JSON query on standard input, checks the spec as `muster check` does,
 and prints routes, security group rules and permissions. It calls no AWS API,
-except with --bucket or --efs.
+except with --bucket, --efs or --step.
 
 example, to see the same by hand:
   muster check muster.toml
@@ -26,12 +26,26 @@ def configure(parser: argparse.ArgumentParser) -> None:
     parser.epilog = EXAMPLE
     parser.add_argument("--bucket", metavar="NAME", help="only ask S3 whether this bucket exists")
     parser.add_argument("--efs", metavar="CLUSTER", help="only list this cluster's file systems")
-    parser.add_argument("--account", metavar="ID", help="with --efs: list no other account")
-    parser.add_argument("--region", metavar="NAME", help="for both (default: the AWS CLI's)")
+    parser.add_argument("--account", metavar="ID", help="use no other account")
+    parser.add_argument("--region", metavar="NAME", help="default: the AWS CLI's")
+    steps = ("snapshot", "await-rule", "await-deletions")
+    parser.add_argument("--step", choices=steps, help="run a step of `apply` or `destroy`")
+    for name in ("--cluster", "--vault", "--role"):
+        parser.add_argument(name, default="", help=argparse.SUPPRESS)
+    for name in ("--file-system", "--given-file-system"):
+        parser.add_argument(name, action="append", default=[], help=argparse.SUPPRESS)
+    parser.add_argument("--database", action="store_true", help=argparse.SUPPRESS)
 
 
 def run(options: argparse.Namespace, context: Context) -> int:
     """Print the answer. Terraform shows standard error only after a failure."""
+    if options.step:
+        if not (options.cluster and options.account):
+            raise UsageError("--step is for the Terraform module", fix="tofu apply")
+        from muster.module_steps import steps  # lazy import: a plan runs this command often
+
+        steps.run(options, context)
+        return Exit.OK
     if options.bucket:
         exists = archive.has_bucket(Aws(options.region, command="muster derive"), options.bucket)
         context.say(json.dumps({"exists": str(int(exists))}))

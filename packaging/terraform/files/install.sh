@@ -28,7 +28,11 @@ trap 'kill $! || true' EXIT
 
 attempt() {
     while read -r sum name; do
-        "$python" -I "$folder/download.py" "$REGION" "$URL/$name" "$sum" "$folder/$name" || return
+        (
+            # The owner's script may hold secrets, but apt's own user must read the package.
+            [ "$name" != script ] || umask 077
+            "$python" -I "$folder/download.py" "$REGION" "$URL/$name" "$sum" "$folder/$name"
+        ) || return
     done <"$folder/SHA256SUMS"
     sh "$folder/provision.sh"
 }

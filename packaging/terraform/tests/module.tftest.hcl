@@ -99,6 +99,11 @@ run "defaults" {
     condition     = aws_cloudwatch_metric_alarm.unhealthy[0].treat_missing_data == "breaching"
     error_message = "A silent cluster must raise the alarm."
   }
+
+  assert {
+    condition     = aws_rbin_rule.volumes["EBS_VOLUME"].retention_period[0].retention_period_value == 7
+    error_message = "A terminated node's root volume must stay recoverable."
+  }
 }
 
 run "ranges_and_udp_are_opened" {
@@ -269,11 +274,12 @@ run "invalid_variables" {
     client_cidrs  = ["10.0.0.1"]
     service_ports = [0]
     tags          = { "muster:cluster" = "other" }
+    alarm_emails  = ["none", "on-call@example.com"]
 
     service_port_ranges = [{ from = 9, to = 8 }]
   }
 
-  expect_failures = [var.node_count, var.client_cidrs, var.service_ports, var.service_port_ranges, var.tags]
+  expect_failures = [var.node_count, var.client_cidrs, var.service_ports, var.service_port_ranges, var.tags, var.alarm_emails]
 }
 
 run "secondary_address_across_subnets" {
@@ -439,7 +445,7 @@ run "data_volume_outlives_its_instance" {
     cloud_config = { runcmd = ["echo ours", ["muster", "wait"]] }
     spec = {
       fencing  = { agent = "fence_kdump" }
-      resource = [{ id = "db", agent = "ocf:muster:postgresql", clone = { promotable = true, notify = true } }]
+      resource = [{ id = "db", agent = "ocf:muster:postgresql", clone = { promotable = true, notify = true }, options = { archive = "none" } }]
     }
   }
 
@@ -485,15 +491,86 @@ run "data_volume_from_a_snapshot_without_a_schedule" {
   }
 }
 
-run "database_beside_the_data_volume_is_warned_of" {
+run "database_beside_the_data_volume_is_refused" {
   command = plan
 
   variables {
     data_volume = { size_gib = 50, path = "/var/lib/muster" }
-    spec        = { resource = [{ id = "db", agent = "ocf:muster:postgresql", clone = { promotable = true, notify = true } }] }
+    spec        = { resource = [{ id = "db", agent = "ocf:muster:postgresql", clone = { promotable = true, notify = true }, options = { archive = "none" } }] }
   }
 
-  expect_failures = [check.database_volume]
+  expect_failures = [terraform_data.saved_data]
+}
+
+run "database_without_a_data_volume_is_refused" {
+  command = plan
+
+  variables {
+    spec = { resource = [{ id = "db", agent = "ocf:muster:postgresql", clone = { promotable = true, notify = true }, options = { archive = "none" } }] }
+  }
+
+  expect_failures = [terraform_data.saved_data]
+}
+
+# The type is checked without the launch template, because only recent providers know it.
+run "adaptive_volume_with_throughput" {
+  command = plan
+
+  plan_options {
+    target = [terraform_data.grown_volumes]
+  }
+
+  variables {
+    data_volume = { size_gib = 50, type = "gp3a", iops = 1000, throughput = 250 }
+  }
+}
+
+run "adaptive_volume_with_iops" {
+  command = plan
+
+  plan_options {
+    target = [terraform_data.grown_volumes]
+  }
+
+  variables {
+    data_volume = { size_gib = 50, type = "io2a", iops = 100 }
+  }
+}
+
+run "adaptive_volume_without_its_iops_is_refused" {
+  command = plan
+
+  variables {
+    data_volume = { size_gib = 50, type = "io2a" }
+  }
+
+  expect_failures = [var.data_volume]
+}
+
+run "shared_disk_keeps_its_snapshots_by_count" {
+  command = plan
+
+  variables {
+    spec = { shared_disk = [{ name = "data", create = { size = 4, iops = 100, format = "xfs" } }] }
+  }
+
+  assert {
+    condition     = alltrue([for rule in aws_dlm_lifecycle_policy.snapshots[0].policy_details[0].schedule[0].retain_rule : rule.count == 14 && rule.interval == null])
+    error_message = "The last good snapshots must outlast a failing schedule."
+  }
+}
+
+run "nobody_gets_the_alarms" {
+  command = plan
+
+  variables {
+    alarm_emails = ["none"]
+  }
+
+  assert {
+    condition     = length(aws_sns_topic_subscription.email) == 0 && aws_sns_topic.alarm[0].tags["muster:alarm-emails"] == "none"
+    error_message = "The topic must have the owner's answer, and no subscription."
+  }
 }
 
 run "data_volume_over_the_root_is_refused" {
@@ -651,6 +728,8 @@ run "user_data_beyond_the_limit" {
 # The remaining runs share a state.
 run "first_routes" {
   variables {
+    keep_deleted_volumes_days = 0 # or muster would ask AWS when the state is destroyed
+
     spec = { address = [{ kind = "overlay", private_ip = "192.168.100.10", route_tables = ["rtb-2", "rtb-1"] }] }
   }
 }

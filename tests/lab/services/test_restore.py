@@ -7,6 +7,7 @@ from dataclasses import replace
 import pytest
 
 import mariadb
+from fake_ec2.model import ACCOUNT
 from kinds.data import DATA
 from muster_cli import allow_workstation, plan
 from muster_common import nvme
@@ -84,12 +85,13 @@ class Operator:
 
 @pytest.fixture
 def operator(cluster, tmp_path):
-    """Row 1 is in the snapshot `first`, and row 2 is not."""
+    """Row 1 is only in the snapshot that the module takes before a roll, and row 2 in none."""
     allow_workstation(cluster, "inspect", "operate", name="data")
     operator = Operator(cluster, tmp_path)
     cluster.run(operator.holder(), "mariadb -e 'truncate app.committed'")
-    operator.insert(1)
     operator.run("snapshot", "--label", "first")
+    operator.insert(1)
+    assert "before-roll" in operator.run("--step=snapshot", f"--account={ACCOUNT}", verb="derive")
     operator.insert(2)
     deletions = operator.count_deletions()
     yield operator

@@ -21,7 +21,7 @@ from stock import AGENT_BUCKET, AGENT_UNIT, stock_lab
 
 @contextmanager
 def workstation(scratch, name, *, extra=(), suite=None, programs=Path(sys.executable).parent):
-    """Yield a lab without nodes, and a shell with $VPC, credentials, and the package in dist/.
+    """Yield a lab without nodes, and a shell with $VPC, $EMAIL, credentials and dist/PACKAGE.
 
     Args:
         scratch: an empty directory.
@@ -42,6 +42,7 @@ def workstation(scratch, name, *, extra=(), suite=None, programs=Path(sys.execut
         shell.use_lab(lab)
         vpc = aws(lab, "ec2 describe-vpcs", "Vpcs[0].VpcId")
         shell.environment |= {"VPC": vpc, "AWS_DEFAULT_REGION": "eu-west-1"}
+        shell.environment["EMAIL"] = "on-call@example.com"
         yield lab, shell
 
 

@@ -15,6 +15,7 @@ module "cluster" {
   image_id      = var.image_id
   instance_type = var.instance_type
   spec_file     = "${path.module}/muster.toml"
+  launch_after  = [aws_s3_bucket_versioning.archive]
 
   data_volume = { size_gib = var.volume_gib }
 

@@ -36,3 +36,13 @@ variable "alarm_emails" {
   type        = set(string)
   default     = []
 }
+
+variable "bucket" {
+  description = "The name of a new bucket for the archive, as in muster.toml."
+  type        = string
+
+  validation {
+    condition     = strcontains(file("${path.module}/muster.toml"), var.bucket)
+    error_message = "Write this bucket's name into muster.toml too, as the archive."
+  }
+}

@@ -1,0 +1,1 @@
+"""What the Terraform module has muster do during `apply` and `destroy`."""
