@@ -36,7 +36,8 @@ def inventory():
     """Return listing -> sorted names."""
     session, endpoint = boto3.Session(), os.environ["AWS_ENDPOINT_URL"]
     clients = {name: session.client(name, endpoint_url=endpoint) for name, _, _ in LISTINGS}
-    return {
+    rules = session.client("rbin", endpoint_url=endpoint).list_rules(ResourceType="EBS_VOLUME")
+    return {"recycle_bin": sorted(each["Identifier"] for each in rules["Rules"])} | {
         operation: sorted(jmespath.search(query, getattr(clients[service], operation)()) or [])
         for service, operation, query in LISTINGS
     }

@@ -89,7 +89,7 @@ def test_removal_knows_every_kind_of_the_module():
         efs_mount_target vpc_security_group_egress_rule vpc_security_group_ingress_rule"""
     turned_off = """cloudwatch_metric_alarm dlm_lifecycle_policy
         network_interface network_interface_attachment
-        rbin_rule route sns_topic sns_topic_subscription"""
+        route sns_topic sns_topic_subscription"""
     text = "".join(each.read_text() for each in deployment.MODULE.glob("*.tf"))
     kinds = set(re.findall(r'^resource "(aws_\w+)"', text, re.M))
     kinds |= {"aws_ebs_volume", "aws_ebs_snapshot"}  # the nodes and `muster data` create them

@@ -22,6 +22,7 @@ SIZE, PORT, GROUP, SERVICE = 3, 8080, "web", "http"
 DIRECTORY, EFS_DIRECTORY = "/srv/rehearsal", "/srv/rehearsal-efs"
 DISK, EFS, DATABASE = "data", "files", "db"
 DISK_GIB = 4
+_FIRST_RULE = 1800.0  # seconds that an account's first Recycle Bin rule can take
 _OUTPUTS = (
     "image_id",
     "security_group_id",
@@ -35,6 +36,7 @@ _SERVICE = {
     "id": SERVICE,
     "agent": "systemd:muster-rehearsal",
     "health": f"http://localhost:{PORT}/",
+    "data": [],
 }
 # A balancer address changes none of the VPC's route tables.
 SPEC = {
@@ -147,6 +149,7 @@ def root_module(
         "muster_command": MUSTER,
         "remote_operations": True,
         "monitoring": False,
+        "keep_deleted_volumes_days": 1,
     }
     if has_disk:  # a schedule would take no snapshot in so short a time
         inputs |= {"subnet_ids": site.subnet_ids[:1], "snapshots": {"keep": 0}}
@@ -155,6 +158,7 @@ def root_module(
     if has_disk and site.has_archive:
         buckets["aws_s3_bucket"] = {"archive": {"bucket": name_bucket(owner), "tags": owner.tags}}
         inputs["install"]["packages"] = ["postgresql", "pgbackrest"]
+        inputs["data_volume"] = {"size_gib": DISK_GIB}
         inputs["launch_after"] = "${aws_s3_bucket.archive.id}"
     # Only a path that begins with a dot is used in place.
     source = f"./{os.path.relpath(MODULE, folder.resolve())}"
@@ -189,9 +193,9 @@ def create(
     (folder / "main.tf.json").write_text(module, encoding="utf-8")
     program = find_program()
 
-    def run(command: str, *words: str) -> str:
+    def run(command: str, *words: str, seconds: float = timeout) -> str:
         done = programs.run(
-            [program, f"-chdir={folder}", command, "-no-color", *words], timeout, follow
+            [program, f"-chdir={folder}", command, "-no-color", *words], seconds, follow
         )
         if done.returncode != 0:
             why = " ".join(done.stderr.split())[:2000]
@@ -199,5 +203,5 @@ def create(
         return done.stdout
 
     run("init", "-input=false")
-    run("apply", "-input=false", "-auto-approve")
+    run("apply", "-input=false", "-auto-approve", seconds=timeout + _FIRST_RULE)
     return {name: each["value"] for name, each in json.loads(run("output", "-json")).items()}

@@ -85,6 +85,20 @@ def _instances(aws: Aws, _cluster: str) -> Iterator[Resource]:
                 yield Resource(name, tags, None if state == "shutting-down" else delete)
 
 
+def _bin_rules(aws: Aws, cluster: str) -> Iterator[Resource]:
+    call = partial(aws.call, "rbin")
+    own = [{"ResourceTagKey": CLUSTER_TAG, "ResourceTagValue": cluster}]
+    for each in aws.each(
+        "rbin", "list_rules", "Rules", ResourceType="EBS_VOLUME", ResourceTags=own
+    ):
+        with _unless("ResourceNotFoundException"):
+            tags = _tags(
+                call("list_tags_for_resource", ResourceArn=each["RuleArn"]).get("Tags", [])
+            )
+            delete = partial(call, "delete_rule", Identifier=each["Identifier"])
+            yield Resource(each["Identifier"], tags, delete)
+
+
 def _volumes(aws: Aws, _cluster: str) -> Iterator[Resource]:
     """List the shared disk and its copies. A root volume goes with its instance."""
     for each in aws.each("ec2", "describe_volumes", "Volumes", Filters=_TAGGED):
@@ -290,6 +304,7 @@ def _secrets(aws: Aws, cluster: str) -> Iterator[Resource]:
 
 # By Terraform's names, in the order of deletion.
 KINDS: dict[str, Lister] = {
+    "aws_rbin_rule": _bin_rules,  # or it would keep the volumes
     "aws_cloudwatch_event_rule": _rules,
     "aws_autoscaling_group": _groups,
     "aws_instance": _instances,

@@ -23,6 +23,7 @@ from muster_rehearsal.deployment import (
 )
 
 _LABEL = "rehearsal"
+_SUCCESS = frozenset({"", "SUCCESS"})  # any other category means "completed with issues"
 _RUNNING = frozenset({"CREATED", "PENDING", "RUNNING"})  # states of AWS Backup's jobs
 
 
@@ -114,7 +115,7 @@ class DataSteps:
             return None if job[state] in _RUNNING else job
 
         job = Clock().wait(f"the {kind} job", read_ended, self._timeout)
-        if job[state] != "COMPLETED":
+        if job[state] != "COMPLETED" or job.get("MessageCategory", "").upper() not in _SUCCESS:
             raise ClientError(f"the {kind} job is {job[state]}", why=job.get("StatusMessage", ""))
         return job
 

@@ -144,6 +144,8 @@ class Rehearsal:
         """Terminate a node, and leave the rest to the cluster and its Auto Scaling group."""
         self._wait_until_healthy()
         lost = self._members()[0]
+        attached = [{"Name": "attachment.instance-id", "Values": [lost]}]
+        [root] = self._aws.each("ec2", "describe_volumes", "Volumes", Filters=attached)
         self._aws.change(f"terminate {lost}", "ec2", "terminate_instances", InstanceIds=[lost])
 
         def is_replaced() -> bool:
@@ -156,6 +158,17 @@ class Rehearsal:
             self._save_consoles()
             raise
         self._wait_until_healthy()
+        self._recover_volume(root["VolumeId"])
+
+    def _recover_volume(self, volume_id: str) -> None:
+        """Take a volume out of the Recycle Bin. The removal then deletes it for good."""
+
+        def is_retained() -> bool:
+            listed = self._aws.call("ec2", "list_volumes_in_recycle_bin")["Volumes"]
+            return any(each["VolumeId"] == volume_id for each in listed)
+
+        Clock().wait(f"{volume_id} in the Recycle Bin", is_retained, self._timeout)
+        self._aws.call("ec2", "restore_volume_from_recycle_bin", VolumeId=volume_id)
 
     def _members(self) -> list[str]:
         """Return the group's instances that have joined the cluster. Raises ClientError."""

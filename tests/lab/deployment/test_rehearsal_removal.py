@@ -93,6 +93,14 @@ def create(aws, estate, cluster, others):
     aws.call("s3", "put_bucket_tagging", Tagging={"TagSet": tags}, **bucket)
     aws.call("s3", "put_object", Key="muster.deb", Body=b"package", **bucket)
     aws.call("secretsmanager", "create_secret", Name=f"musterd/{cluster}", Tags=tags)
+    aws.call(
+        "rbin",
+        "create_rule",
+        ResourceType="EBS_VOLUME",
+        ResourceTags=[{"ResourceTagKey": "muster:cluster", "ResourceTagValue": cluster}],
+        RetentionPeriod={"RetentionPeriodValue": 1, "RetentionPeriodUnit": "DAYS"},
+        Tags=tags,
+    )
     vault = {
         "BackupVaultName": f"{name}-1",
         "BackupVaultTags": {"muster:cluster": cluster, **others},
