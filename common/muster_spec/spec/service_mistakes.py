@@ -63,8 +63,8 @@ def errors(spec: Spec) -> Iterator[Problem]:
             )
         if command and (why := health_commands.error(command)):
             yield _at(f"{key}.health", messages.HEALTH_CANNOT_PASS(resource=each.id, why=why))
-        # What `redact` finds has always been refused, by the table's own validation.
-        if redaction.has_credential(command) and redaction.redact(command) == command:
+        # What `names_secret` finds has always been refused, by the table's own validation.
+        if redaction.has_credential(command) and not redaction.names_secret(command):
             yield _at(f"{key}.health", messages.HEALTH_HAS_PASSWORD(resource=each.id))
         for directory, label in each.fresh_start.items():
             problem = messages.FRESH_START_NEGATIVE(
