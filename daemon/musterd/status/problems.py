@@ -62,6 +62,7 @@ from musterd.status.subjects import (
     efs_backups,
     failed_actions,
     fallback,
+    instance_role,
     local_data,
     membership_findings,
     packages,
@@ -236,6 +237,7 @@ def _of_cluster(state: NodeState, wall: float) -> Iterator[Problem]:
         yield from needed_copies.held_drains(state)
         yield from failed_actions.findings(state.cluster)
         yield from packages.findings(state.cluster)
+        yield from instance_role.findings(state.cluster)
 
 
 def _of_spec(state: NodeState) -> Iterator[Problem]:
@@ -350,7 +352,7 @@ def _resources(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
     yield from units.findings(cluster)
     yield from successors.findings(cluster)
     yield from _held(cluster)
-    yield from _unpromoted(cluster, known - down.keys())
+    yield from _unpromoted(cluster, known - down.keys() - replicas.awaiting_restore(state))
     idle = {one.id for one in cluster.resources if one.state is ResourceState.STOPPED}
     # Pacemaker shows these as started until their node is fenced.
     lost = {one.id for one in cluster.resources if one.node in cluster.unclean}
