@@ -1,4 +1,4 @@
-"""The hold that keeps a service on the node with the only copy of its data (ADR 99). Pure.
+"""The hold that keeps a service on the node with the only copy of its data (ADR 100). Pure.
 
 A hold is a location constraint, so Pacemaker enforces it without muster. It bans every node that
 lacks an attribute of the holder. That attribute goes when the node is removed, so the hold outlasts

@@ -12,10 +12,13 @@ from kinds.misplaced import MISPLACED, RESOURCE
 from kinds.services import holder_of
 from muster_api.constants import Exit
 from muster_cli import attempt, refusal
+from muster_common.messages.cluster.last_copy import AWAITS_NODE
 from muster_common.messages.drill import DRILL_DATA_ELSEWHERE
 from muster_demo.cluster import PRIVATE
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(MISPLACED)]
+
+DAEMONS = "musterd-status.socket musterd-admin.socket musterd muster-supervisor"
 
 
 def test_drill_fails_and_does_not_touch_the_service(cluster):
@@ -46,6 +49,11 @@ def test_holder_is_kept_until_the_corrected_spec_has_taken_its_files(cluster):
         commits.wait_for_commits(timeout=60)
         assert cluster.disturbances(mark) == []
 
+        crash_without_failover(cluster, holder)
+        commits.wait_for_commits(timeout=120)
+        assert mariadb.lost_rows(cluster.lab, holder.instance_id, commits) == []
+        mark = cluster.mark()
+
         [advised_line] = re.findall(r"`(data = [^`]*)`", error["cure"])
         cluster.configure(replace_data(advised_line))
         await_no_finding(cluster)
@@ -54,6 +62,31 @@ def test_holder_is_kept_until_the_corrected_spec_has_taken_its_files(cluster):
         commits.wait_for_commits(timeout=120)
         assert mariadb.lost_rows(cluster.lab, other.instance_id, commits) == []
     assert cluster.mark().boots == mark.boots
+
+
+def crash_without_failover(cluster, holder):
+    """Pacemaker alone must keep the service off the survivors, until its node is back."""
+    survivors, since = cluster.others(holder), cluster.mark().at
+    for node in survivors:
+        cluster.run(node, f"systemctl stop {DAEMONS}")
+    cluster.lab.kill(holder.instance_id)
+    fenced = f"nodes/node[@name='{holder.hostname}'][@online='false'][@unclean='false']"
+    cluster.until(lambda: cluster.state().find(fenced) is not None, "the holder is fenced", 180)
+    cluster.settle()
+    assert holder_of(cluster, RESOURCE) is None
+
+    # The DC's musterd would start the node at once.
+    dc = cluster.dc()
+    [witness] = cluster.others(holder, dc)
+    cluster.run(witness, f"systemctl start {DAEMONS}")
+    cluster.until(lambda: AWAITS_NODE.code in cluster.codes(witness, "error"), "status says why")
+    assert "--accept-data-loss" in refusal(cluster, witness, f"muster move {RESOURCE}")
+    cluster.lab.start_node(holder.instance_id)
+    cluster.run(dc, f"systemctl start {DAEMONS}")
+    cluster.until(lambda: holder_of(cluster, RESOURCE) == holder.hostname, "it is back", 240)
+    cluster.ready()
+    for node in survivors:
+        assert "Start" not in cluster.run(node, f"journalctl -qu mariadb -S @{since:.6f}")
 
 
 def replace_data(line):

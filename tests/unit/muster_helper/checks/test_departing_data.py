@@ -1,5 +1,6 @@
 """No verb takes a service from its files, or removes a node whose data is needed or in use."""
 
+from contextlib import nullcontext
 from dataclasses import replace
 from pathlib import Path
 from xml.etree.ElementTree import XML, SubElement, tostring
@@ -155,19 +156,28 @@ def cluster(tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize("verb", [Cluster.take_over, Cluster.depart])
-def test_roll_does_not_move_a_service_away_from_its_only_files(cluster, verb):
-    report_files(cluster.node, A)
+@pytest.mark.parametrize("cause", [Cause.DATABASE, Cause.BESIDE])
+def test_roll_does_not_move_a_service_away_from_its_only_files(cluster, verb, cause):
+    report_files(cluster.node, A, cause)
     with failed(ONLY_COPY):
         verb(cluster)
     assert (cluster.holder, cluster.changes) == (A, [])
 
 
 @pytest.mark.parametrize(
-    ("node", "cause"), [(A, Cause.BESIDE), (A, Cause.LEFT_BEHIND), (C, Cause.DATABASE)]
+    ("node", "cause"), [(C, Cause.BESIDE), (A, Cause.LEFT_BEHIND), (C, Cause.DATABASE)]
 )
 def test_roll_moves_a_service_that_does_not_depend_on_the_files(cluster, node, cause):
     report_files(cluster.node, node, cause)
     assert (cluster.take_over(), cluster.holder) == (Takeover.DONE, B)
+
+
+@pytest.mark.parametrize(("cause", "is_held"), [(Cause.DATABASE, True), (Cause.BESIDE, False)])
+def test_only_an_error_holds_the_drain_for_an_ec2_event(cluster, cause, is_held):
+    report_files(cluster.node, A, cause)
+    with failed(ONLY_COPY) if is_held else nullcontext():
+        cluster.drain(RebootMark.of_event("instance-event-1", 1))
+    assert cluster.holder == (A if is_held else B)
 
 
 @pytest.mark.parametrize(

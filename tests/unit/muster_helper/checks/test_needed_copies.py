@@ -13,8 +13,10 @@ from muster_common.messages.cluster import last_copy as messages
 from muster_common.messages.stores.local_data import ONLY_COPY
 from muster_common.model.reboot_mark import RebootMark, Stage
 from muster_common.model.reports.local_data import Cause, LocalData
+from muster_common.pacemaker import attributes
 from muster_common.pacemaker.attributes import ACCEPTS_LOSS, REBOOTS
 from muster_common.safety.last_copy import Request
+from muster_common.safety.only_copy import Hold
 from muster_helper import for_root
 from muster_helper.maintenance.fence_node import fence
 from muster_helper.maintenance.reboot_node import drain
@@ -160,8 +162,9 @@ def keep_files(pair, cause=Cause.DATABASE, *, is_running=True):
 
 
 @pytest.mark.parametrize("name", STEPS)
-def test_node_with_a_services_only_files_holds_the_last_copy(pair, name):
-    keep_files(pair)
+@pytest.mark.parametrize("cause", [Cause.DATABASE, Cause.BESIDE])
+def test_node_with_a_services_only_files_holds_the_last_copy(pair, name, cause):
+    keep_files(pair, cause)
     for attempt in (lambda: STEPS[name](pair), lambda: pair.ask(name, OTHER.name)):
         with failed(ONLY_COPY, node=OTHER.name, directory="/var/lib/db"):
             attempt()
@@ -192,9 +195,30 @@ def test_guess_that_its_node_has_stored_as_a_warning_holds_a_departure(pair):
         pair.ask("leave", OTHER.name)
 
 
-def test_warning_about_files_holds_nothing(pair):
-    keep_files(pair, Cause.BESIDE)
-    assert pair.ask("leave", OTHER.name) == {}
+@pytest.mark.parametrize("name", STEPS)
+def test_step_releases_the_services_of_its_node_only_with_the_override(pair, name):
+    keep_files(pair)
+    hold = Hold("db", OTHER.name)
+    pair.set(attributes.ONLY_COPY + "db", "/var/lib/db")
+    root = ElementTree.fromstring(pair.node.live)
+    location = f"""<rsc_location id="{hold.constraint}" rsc="db"><rule><expression
+        attribute="{attributes.ONLY_COPY}db" value="/var/lib/db"/></rule></rsc_location>"""
+    root.find("configuration/constraints").append(ElementTree.fromstring(location))
+    pair.node.live, deletions = ElementTree.tostring(root, encoding="unicode"), []
+
+    def cibadmin(words):
+        if hold.constraint in words[-1]:
+            deletions.append(words[0])
+            return RunResult(0, "", "")
+        return RunResult(0, pair.node._cibadmin([*words], pair.node.stdins[-1]), "")
+
+    pair.node.answers["cibadmin"] = cibadmin
+    with failed(ONLY_COPY):
+        STEPS[name](pair)
+    assert deletions == []
+    pair.set(ACCEPTS_LOSS, name)
+    STEPS[name](pair)
+    assert {*deletions} == {"--delete"}
 
 
 def test_client_and_helper_use_the_same_names():
