@@ -10,6 +10,7 @@ HELPER_STATE = "/var/lib/muster-helper"
 KEPT_USER_DATA = f"{HELPER_STATE}/user-data/kept.toml"  # `USER_DATA_FILE` at the last upgrade
 WATCHDOG_STATE, WATCHDOG_RUN = "/var/lib/muster-watchdog", "/run/muster-watchdog"
 REMOTE_WITHDRAWN = "remote-withdrawn"  # a mark in `HELPER_STATE`
+GUARD_STAMP = "/run/muster-imds-guard/loaded"  # what the rules allow; absent while the unit is off
 CRM_MON_FILE = "/run/muster-watch/crm_mon.xml"
 ALERT_PROGRAMS = "/usr/libexec/muster/muster-alert-"  # the kind follows
 

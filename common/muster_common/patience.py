@@ -59,6 +59,7 @@ LAUNCH_PAUSE = Period(300.0, floor=30.0)
 # The supervisor
 SUPERVISOR_TURN = Period(10.0, floor=5.0)  # from one observation to the next
 DATA_LOOK = Period(30.0, floor=10.0)  # at where the services write
+GUARD_LOOK = Period(60.0, floor=20.0)  # at who has asked the metadata service
 RESTARTS_FORGOTTEN = Period(600.0, floor=120.0)  # without a fault; resets the pauses
 # Before a resource that is down is started again. The pause grows slowly, because a retry disturbs
 # nothing and each second of the pause may be one of an outage.

@@ -80,6 +80,7 @@ def survey(host: Host, params: SurveyParams) -> NodeFacts:
     missing = tuple(requirements.missing(host, settings.spec if settings else None))
     unsuitable = () if missing or settings is None else _unsuitable(host, settings.spec)
     spec = settings.spec if settings else None
+    imds_guard.follow(found, spec)
     left, pacemaker = unprepared(found, spec), _printed(host, [*query_version(features=True)])
     system, monitor, alerts = operating_system.examine(host, spec)
     facts = NodeFacts(

@@ -31,6 +31,7 @@ from muster_supervisor.duties.store_query import StoreQueries
 from muster_supervisor.duties.units import UnitWatch
 from muster_supervisor.duties.watchdog import FeederStart
 from muster_supervisor.duty import Duty
+from muster_supervisor.guard.duty import GuardWatch
 from muster_supervisor.host import Host
 from muster_supervisor.observation import Observation
 from muster_supervisor.observer import Observer
@@ -58,6 +59,7 @@ DUTIES: Sequence[Callable[[Host], Duty]] = (
     CibFileWatch,
     RecordWatch,
     PackageWatch,
+    GuardWatch,
     FenceRequests,
     Resignation,
 )

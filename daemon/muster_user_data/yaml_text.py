@@ -25,8 +25,8 @@ MAY_HOLD = re.compile(
 # The spec's tables, and the keys of [cluster]. cloud-init has no top-level key of these names.
 SECTIONS = frozenset(
     """acl-group acl-role acl-user address alert auto-scaling backup bundle cluster constraint
-    corosync discovery efs efs-ids fencing founding group monitoring node property quorum remote
-    replace resource resource-defaults resource-defaults-set resource-op-defaults
+    corosync discovery efs efs-ids fencing founding group instance-role monitoring node property
+    quorum remote replace resource resource-defaults resource-defaults-set resource-op-defaults
     resource-op-defaults-set scheduled-events secret shared-disk stonith tag size edition
     private-ip elastic-ip""".split()  # noqa: SIM905
 )

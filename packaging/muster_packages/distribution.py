@@ -38,6 +38,9 @@ class Distribution:
 
 
 _SOS = "sos/report/plugins/muster.py"  # relative to the system Python's directory
+# Red Hat's packages do not enable units by themselves, presets do. On Debian, the first boot of an
+# image without a machine id would enable every unit that no preset disables.
+_PRESET = ("rpm/80-muster.preset", "/usr/lib/systemd/system-preset/80-muster.preset")
 
 DEBIAN_12 = Distribution(
     name="deb12",
@@ -49,6 +52,7 @@ DEBIAN_12 = Distribution(
     scripts="/usr/lib/python3/dist-packages",
     zsh="/usr/share/zsh/vendor-completions/_muster",
     files=(
+        _PRESET,
         ("deb/lintian-overrides", "/usr/share/lintian/overrides/muster"),
         ("sos_plugin.py", f"/usr/lib/python3/dist-packages/{_SOS}"),
     ),
@@ -56,8 +60,6 @@ DEBIAN_12 = Distribution(
 DEBIAN_13 = replace(
     DEBIAN_12, name="deb13", suite="trixie", python_version="3.13", units="/usr/lib/systemd/system"
 )
-# Red Hat's packages do not enable units by themselves, presets do.
-_PRESET = ("rpm/80-muster.preset", "/usr/lib/systemd/system-preset/80-muster.preset")
 # For RHEL 9 as well. AppStream has Python 3.12 since 8.10 and 9.4, but no systemd-python for it.
 RHEL_8 = Distribution(
     name="el8",

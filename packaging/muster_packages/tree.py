@@ -100,6 +100,7 @@ LAUNCHERS = {
     f"{STARTED}/muster-format-disk": ("muster_helper.data_volume.shared", [APPLICATION, LIBRARIES]),
     f"{STARTED}/muster-grow": ("muster_supervisor.grow_mount", [APPLICATION]),
     f"{STARTED}/muster-helper": ("muster_helper.__main__", [APPLICATION, LIBRARIES]),
+    f"{STARTED}/muster-imds-guard": ("muster_helper.host_setup.imds_rules", [APPLICATION]),
     f"{STARTED}/muster-late-stop": ("muster_agent.fence.late_stop", [APPLICATION]),
     f"{STARTED}/muster-migrate": ("muster_helper.migration.__main__", [APPLICATION, LIBRARIES]),
     f"{STARTED}/muster-monitor": ("muster_monitor.__main__", [APPLICATION, LIBRARIES]),

@@ -29,6 +29,7 @@ Requires:       %{muster_needs}
 Requires(post): %{muster_python}
 Requires:       systemd
 Requires:       ca-certificates
+Requires:       nftables
 Requires:       pcs >= 0.10.16
 Requires:       pacemaker >= 2.1
 Requires:       pacemaker-cli >= 2.1
@@ -44,7 +45,6 @@ Requires:       (resource-agents-cloud if resource-agents >= 4.10)
 Recommends:     fence-agents-aws
 %endif
 Recommends:     cloud-init
-Recommends:     nftables
 Recommends:     (awscli2 or awscli)
 %{muster_bundled}
 
@@ -89,9 +89,9 @@ if [ -d /run/systemd/system ]; then
         systemctl start musterd-status.socket musterd-admin.socket muster-helper.socket >/dev/null 2>&1 || :
         systemctl start musterd.service >/dev/null 2>&1 || :
     else
+        systemctl reload-or-restart muster-imds-guard.service >/dev/null 2>&1 || :
         # A verb that the helper performs is never interrupted: only the daemon is restarted.
         systemctl try-restart musterd.service muster-monitor.service >/dev/null 2>&1 || :
-        systemctl try-reload-or-restart muster-imds-guard.service >/dev/null 2>&1 || :
     fi
     # Pacemaker starts it, unless it runs already.
     if systemctl --quiet is-active pacemaker.service; then

@@ -62,6 +62,7 @@ TABLES = (
     "scheduled-events",
     "auto-scaling",
     "monitoring",
+    "instance-role",
     "founding",
     "remote",
 )

@@ -42,6 +42,7 @@ PLACES = (
     "usr/lib/ocf/resource.d/muster/",
     "usr/lib/python3/dist-packages/muster",
     "usr/lib/python3/dist-packages/sos/report/plugins/muster.py",
+    "usr/lib/systemd/system-preset/80-muster.preset",
     "usr/lib/sysusers.d/muster.conf",
     "usr/lib/tmpfiles.d/muster.conf",
     "usr/libexec/muster/",
@@ -72,6 +73,7 @@ PROGRAMS = {
     "usr/libexec/muster/muster-format-disk",
     "usr/libexec/muster/muster-grow",
     "usr/libexec/muster/muster-helper",
+    "usr/libexec/muster/muster-imds-guard",
     "usr/libexec/muster/muster-late-stop",
     "usr/libexec/muster/muster-migrate",
     "usr/libexec/muster/muster-monitor",
@@ -89,7 +91,7 @@ PROGRAMS = {
     "usr/sbin/fence_muster_watchdog",
     "usr/sbin/musterd",
 }
-# Shipped, and left to the administrator to enable.
+# Other units start it. Enabled, it enforces its rules in any cluster.
 OPTIONAL = {"muster-imds-guard.service"}
 
 UNCHECKED_HASH = 0b01  # flags of PEP 552: hash-based, and not compared with the source

@@ -23,10 +23,11 @@ NETWORKED = {
 # Of all capabilities, who has which.
 CAPABILITIES = {
     "muster-helper@.service": "CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER",
-    "muster-imds-guard.service": "CAP_NET_ADMIN",
+    "muster-imds-guard.service": "CAP_NET_ADMIN CAP_DAC_READ_SEARCH",
     "muster-supervisor.service": "CAP_KILL CAP_DAC_OVERRIDE CAP_IPC_LOCK CAP_SYS_PTRACE",
     "muster-watchdog.service": "CAP_DAC_OVERRIDE CAP_IPC_LOCK CAP_SYS_NICE",
 }
+GUARD = "muster-imds-guard.service"
 FEEDER = "muster-watchdog.service"
 FEEDER_LACKS = {"PrivateDevices", "ProtectClock", "RestrictRealtime"}
 EVERYWHERE = {
@@ -153,33 +154,21 @@ def test_only_the_named_services_have_the_internets_sockets(unit: str) -> None:
     assert ("AF_INET" in families) == (unit in NETWORKED)
 
 
-def test_no_unit_pulls_in_the_guard() -> None:
-    """Applications may use the role: the administrator decides."""
-    others = [path for path in UNITS.rglob("*") if path.is_file() and "imds-guard" not in path.name]
-    assert not [path for path in others if "imds-guard" in path.read_text(encoding="utf-8")]
+@pytest.mark.parametrize(
+    "unit",
+    [
+        "musterd.service",
+        "pacemaker.service.d/muster.conf",
+        "pacemaker_remote.service.d/muster.conf",
+    ],
+)
+def test_node_starts_the_guard_and_works_without_it(unit: str) -> None:
+    assert GUARD in " ".join(values(unit, "Wants"))
+    assert GUARD not in " ".join(values(unit, "(?:After|Requires|Requisite|BindsTo)"))
 
 
-def test_the_guard_covers_both_address_families_and_forwarded_packets() -> None:
-    rules = "\n".join(values("muster-imds-guard.service", "StandardInputText"))
-    for address in ("ip daddr 169.254.169.254", "ip6 daddr fd00:ec2::254"):
-        assert f"{address} meta skuid != {{ root, musterd }} reject" in rules
-        assert f"{address} reject" in rules
-
-
-@pytest.mark.system
-def test_kernel_accepts_the_guards_rules(tmp_path: Path) -> None:
-    """Twice, in a network namespace of its own; with a user that every machine has."""
-    rules = "\n".join(values("muster-imds-guard.service", "StandardInputText"))
-    file = tmp_path / "guard.nft"
-    file.write_text(
-        rules.replace("gid musterd", "gid root")
-        .replace("hacluster", "daemon")
-        .replace("musterd }", "nobody }")
-        + "\n"
-    )
-    load = f"nft --file {file}"
-    script = f"{load} && {load} && nft list ruleset && nft delete table inet muster_imds_guard"
-    told = subprocess.run(
-        ["unshare", "--net", "sh", "-c", script], capture_output=True, text=True, check=True
-    )
-    assert told.stdout.count("169.254.169.254") == 2
+@pytest.mark.parametrize("key", ["ExecStartPost", "ExecReload", "ExecStopPost"])
+def test_guard_outlasts_whatever_nftables_does(key: str) -> None:
+    reload = f"-/bin/systemctl --no-block try-reload-or-restart {GUARD}"
+    assert reload in values("nftables.service.d/muster.conf", key)
+    assert values(GUARD, "(?:PartOf|BindsTo|Requires)") == []

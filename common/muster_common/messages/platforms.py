@@ -26,9 +26,9 @@ SBD_FAILED = Message(
 )
 GUARD_WITHOUT_RULES = Message(
     "host-imds-guard-without-rules",
-    "muster-imds-guard is enabled, but its rules are not loaded",
+    "the rules of muster-imds-guard are not loaded",
     "every user of this node can use the role that stops the cluster's instances",
-    "run `sudo systemctl restart muster-imds-guard`; if that fails, install nftables and read"
+    "run `sudo systemctl restart muster-imds-guard`; if that fails, read"
     " `sudo journalctl -u muster-imds-guard`",
 )
 GUARD_UNREAD = Message(
@@ -40,6 +40,6 @@ GUARD_UNREAD = Message(
 )
 GUARD_LOADED = Message(
     "host-imds-guard-loaded",
-    "only root and musterd reach the instance metadata service",
+    "only {users} reach the instance metadata service",
     severity=Severity.OK,
 )

@@ -165,6 +165,7 @@ class ClusterState:
     unit_notices: tuple[Report, ...] = ()
     lacks: tuple[Report, ...] = ()  # see `model.readiness`
     packages: tuple[Report, ...] = ()  # see `model.package_reports`
+    role_access: tuple[Report, ...] = ()  # see `model.instance_role`
     refusals: tuple[Report, ...] = ()  # see `model.refusals`
     unconfirmed: tuple[Report, ...] = ()  # see `model.unconfirmed`
     older_copies: tuple[Report, ...] = ()  # each with a store, and the time of its start

@@ -12,6 +12,7 @@ from typing import Annotated, ClassVar
 
 from pydantic import ConfigDict, Field
 
+from muster_common.model.instance_role import USER
 from muster_spec.spec.sections.acls import AclRole, AclUser
 from muster_spec.spec.sections.addresses import (
     EitherAddress,
@@ -136,6 +137,19 @@ class Monitoring:
     route_check_interval_s: Annotated[int, Field(ge=110, le=2_592_000)] | None = None
 
 
+ROLE_USERS_KEY = "instance-role.users"
+User = Annotated[str, text(USER, "a user's name, a uid, @dynamic or @containers")]
+
+
+@dataclass(frozen=True)
+class InstanceRole:
+    """`[instance-role]`: the further users of a node that may use its IAM role."""
+
+    __pydantic_config__: ClassVar[ConfigDict] = STRICT
+    # None: no further user, but a cluster that was founded without the guard stays open.
+    users: Annotated[tuple[User, ...], Field(max_length=64)] | None = None
+
+
 class _HasAgentSet:
     """Apart from `Spec`, whose `property` table hides the decorator."""
 
@@ -165,6 +179,9 @@ class Spec(HasAddresses, _HasAgentSet):
         default_factory=AutoScaling, metadata={"key": "auto-scaling"}
     )
     monitoring: Monitoring = field(default_factory=Monitoring)
+    instance_role: Annotated[InstanceRole, Field(alias="instance-role")] = field(
+        default_factory=InstanceRole, metadata={"key": "instance-role"}
+    )
     backup: Backup | None = None
     property: Options = field(default_factory=dict)
     resource_defaults: Annotated[Options, Field(alias="resource-defaults")] = field(

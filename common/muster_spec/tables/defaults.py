@@ -1,29 +1,34 @@
 """`[resource-defaults]` and `[resource-op-defaults]`: defaults that apply without a rule."""
 
 from collections.abc import Collection, Iterable, Iterator
+from dataclasses import replace
 from xml.etree.ElementTree import Element
 
 from muster_common.messages.cloud.fallback import SWITCH_NOT_SETTABLE
+from muster_common.messages.instance_role import USERS_NOT_SETTABLE
 from muster_common.messages.message import Problem
 from muster_common.messages.tables.defaults import DEFAULT_NOT_SETTABLE
 from muster_common.model.config_diff import Owner, PcsCommand, Place
+from muster_common.model.instance_role import NOBODY, parse_users
 from muster_common.pacemaker import cib_reader
-from muster_common.pacemaker.attributes import FALLBACK, MARK, MIGRATION
+from muster_common.pacemaker.attributes import FALLBACK, MARK, MIGRATION, ROLE_USERS
 from muster_common.pacemaker.cib_reader import DEFAULT, DEFAULTS, OPERATION_DEFAULT
 from muster_common.redaction import is_secret
 from muster_spec.cib.pcs import assignments
 from muster_spec.cib.states import STATES
 from muster_spec.cib.tracked import Fragment, read_pairs
 from muster_spec.spec import agent_sets
-from muster_spec.spec.schema import Spec
+from muster_spec.spec.schema import ROLE_USERS_KEY, Spec
 from muster_spec.spec.sections.fencing import FALLBACK_KEY
 from muster_spec.tables.checks import at, validate_options
 from muster_spec.tables.facts import Facts
 from muster_spec.tables.fencing import stonith
 from muster_spec.tables.fencing.stonith import Setting
 from muster_spec.tables.live import Source
-from muster_spec.tables.sides import Sides
+from muster_spec.tables.sides import Configuration, Sides
 from muster_spec.tables.table import Table
+
+_ROLE_USERS = Place(DEFAULT, name=ROLE_USERS)
 
 
 class _Defaults(Table):
@@ -48,7 +53,7 @@ class _Defaults(Table):
         return ("fencing.agent", f"fencing.options.{place.name}", f"{self.keys[0]}.{place.name}")
 
     def section(self, place: Place, sides: Sides) -> str:
-        has_key = not is_secret(place.name) and place.name not in {*STATES, FALLBACK}
+        has_key = not is_secret(place.name) and place.name not in {*STATES, FALLBACK, ROLE_USERS}
         return f"[{self.keys[0]}]" if has_key else ""
 
     def update(self, owner: Owner, places: Collection[Place], sides: Sides) -> Iterator[PcsCommand]:
@@ -67,7 +72,7 @@ class _Defaults(Table):
 class ResourceDefaults(_Defaults):
     """The default meta attributes of all resources."""
 
-    keys = ("resource-defaults",)
+    keys = ("resource-defaults", "instance-role")
     kinds = (DEFAULT,)
     tag = "rsc_defaults"
 
@@ -81,10 +86,32 @@ class ResourceDefaults(_Defaults):
                 yield from at(f"{self.keys[0]}.{name}", DEFAULT_NOT_SETTABLE(name=name))
             elif name == FALLBACK:  # that would bypass the fallback's refusals
                 yield from at(f"{self.keys[0]}.{name}", SWITCH_NOT_SETTABLE(name=name))
+            elif name == ROLE_USERS:
+                yield from at(f"{self.keys[0]}.{name}", USERS_NOT_SETTABLE(name=name))
+
+    def align(
+        self, wanted: Configuration, live: Configuration
+    ) -> tuple[Configuration, Configuration]:
+        """Without the role's users in the spec, a guarded cluster stays so, and an open one too."""
+        owner = Owner(DEFAULT)
+        if _ROLE_USERS not in live.get(owner, {}):
+            return wanted, live
+        return {**wanted, owner: {_ROLE_USERS: NOBODY, **wanted.get(owner, {})}}, live
+
+    def export(self, source: Source) -> Fragment:
+        found = super().export(source)
+        if (read := found[self.keys[0]].pop(ROLE_USERS, None)) is None:
+            return found
+        if users := parse_users(str(read.value)):
+            return {**found, "instance-role": {"users": replace(read, value=users)}}
+        source.implied.imply(read)  # as in every new cluster
+        return found
 
     def sources(self, place: Place, sides: Sides) -> Iterable[str]:
         if place.name == FALLBACK:
             return (FALLBACK_KEY,)
+        if place.name == ROLE_USERS:
+            return (ROLE_USERS_KEY,)
         if place.name == MARK:  # the inputs of `agent_sets.mark`
             return (
                 agent_sets.KEY,

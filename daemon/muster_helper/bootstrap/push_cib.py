@@ -4,6 +4,7 @@ Only an unconfigured cluster is changed: drift is reported, never reverted.
 """
 
 from collections.abc import Iterator
+from xml.etree.ElementTree import SubElement, tostring
 
 from muster_common.corosync import corosync_conf
 from muster_common.errors import HelperError
@@ -14,7 +15,9 @@ from muster_common.messages.cluster.running import (
     CONFIGURATION_NOT_PUSHED,
     CONFIGURED_OTHERWISE,
 )
+from muster_common.model.instance_role import NOBODY
 from muster_common.pacemaker import cib_reader
+from muster_common.pacemaker.attributes import ROLE_USERS
 from muster_common.pacemaker.live import Tools, failing_with
 from muster_helper.bootstrap import node_attributes
 from muster_helper.bootstrap.build_cib import first_built, kept, wanted
@@ -57,12 +60,27 @@ def configure(host: Host, params: ConfigureParams) -> Done:
     changed += tuple(node_attributes.apply(host, spec, members))
     host.say("the configuration is pushed into the cluster")
     host.reach("configure:middle-compared")
-    push(host, cib.seed(host), file.read_bytes())
+    push(host, cib.seed(host), _add_guard(file.read_bytes()))
     host.reach("configure:middle-pushed")
     difference = lacking(whole, found.again().cib)
     if difference:
         raise HelperError(CONFIGURATION_INCOMPLETE(difference=_words(difference)), refused=False)
     return Done((*changed, "the cluster is configured as the spec says"))
+
+
+def _add_guard(built: bytes) -> bytes:
+    """Mark the cluster as founded with the metadata guard. No plan does that unasked (ADR 99)."""
+    root = cib.parse(built.decode())
+    if ROLE_USERS in cib_reader.defaults(root):
+        return built
+    if (section := root.find("configuration/rsc_defaults")) is None:
+        section = SubElement(root[0], "rsc_defaults")
+    held = next((each for each in section if each.find("rule") is None), None)
+    if held is None:
+        held = SubElement(section, "meta_attributes", id="muster-defaults")
+    name = f"{held.get('id')}-{ROLE_USERS}"
+    SubElement(held, "nvpair", id=name, name=ROLE_USERS, value=NOBODY)
+    return tostring(root)
 
 
 def _add_device(found: Snapshot, spec: Spec, params: ConfigureParams) -> Iterator[str]:

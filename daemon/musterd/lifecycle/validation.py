@@ -11,7 +11,7 @@ from musterd.state.node_state import NodeState, Validation
 _WITHOUT_PCS = (
     *("cluster.", "discovery.", "secret.", "corosync.", "quorum.", "founding.", "replace."),
     *("remote.", "scheduled-events.", "monitoring.", "backup.", "fencing.prove."),
-    *("address.", "shared_disk.", "auto-scaling."),
+    *("address.", "shared_disk.", "auto-scaling.", "instance-role."),
 )
 
 

@@ -11,11 +11,15 @@ from dataclasses import replace
 from muster_common.model.cluster import Phase
 from muster_spec.spec import agent_sets
 from muster_spec.spec.loader import Settings
+from muster_spec.spec.schema import ROLE_USERS_KEY
 from musterd.state import agent_set, cluster_peers
 from musterd.state.evolve import evolve
 from musterd.state.node_state import NodeState
 
 _DEVICE = ("fencing.agent", "fencing.options", "fencing.level", "stonith")
+# The survey reports the health checks, the resources with `data`, and the agents. On a remote node
+# it also updates the metadata guard.
+_SURVEYED = {"resource", agent_sets.KEY, ROLE_USERS_KEY}
 
 
 def follow(state: NodeState) -> NodeState:
@@ -106,5 +110,4 @@ def _with_applied(state: NodeState, keys: Mapping[str, str]) -> NodeState:
     is_swapped = len(agents) > 1 and agent_sets.FENCING_AGENT not in keys
     device = bool(state.applied) and (is_swapped or any(k.startswith(_DEVICE) for k in changed))
     state = evolve(state, applied=dict(keys), proofs={} if device else state.proofs)
-    # The survey reports the health checks, the resources with `data`, and the agents.
-    return evolve(state, facts_stale=True) if changed & {"resource", agent_sets.KEY} else state
+    return evolve(state, facts_stale=True) if changed & _SURVEYED else state

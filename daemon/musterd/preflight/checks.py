@@ -242,6 +242,7 @@ _CHECKS: tuple[tuple[str, Callable[[Observations], Iterator[Problem]]], ...] = (
     ("permissions", _permissions),
     ("metadata", _metadata),
     ("metadata", lambda seen: iter(seen.facts.guard if seen.facts is not None else ())),
+    ("metadata", lambda seen: iter(seen.guards)),
     ("ports", network_checks.ports),
     ("ports", workload_checks.ports),
     ("efs", network_checks.mount_targets),

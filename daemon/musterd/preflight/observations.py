@@ -98,6 +98,7 @@ class Observations:
         scaling_group: the one that this node works with, as musterd last read it.
         target_groups: that of each balancer of the spec, or why there is none to check.
         units: what the members report about the units of resources.
+        guards: what the nodes report about their metadata guards.
     """
 
     own_id: str
@@ -123,3 +124,4 @@ class Observations:
     scaling_group: ScalingGroup | None = None
     target_groups: Mapping[Balancer, TargetGroup | Problem] = field(default_factory=dict)
     units: Problems = ()
+    guards: Problems = ()

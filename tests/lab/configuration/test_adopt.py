@@ -7,6 +7,7 @@ import pytest
 
 from clusters import SCALED, Cluster
 from guides import read_recipe
+from metadata_access import has_role
 from muster_cli import SAME, plan, refusal
 from observe import own_lab, status, until
 from spec_changes import FILE
@@ -103,3 +104,5 @@ def test_adoption_stops_nothing_and_leaves_the_agents_state_out_of_the_spec(guid
     assert "master-db" not in guided.run(first, f"cat {FILE}")
     plan(guided, guided.dc(), SAME)
     assert primary(guided) == former
+    assert all(has_role(guided, node, "www-data") for node in guided.nodes)
+    guided.until(lambda: "role-open-to-all" in guided.codes(first), "status asks for the users")

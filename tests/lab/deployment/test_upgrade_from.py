@@ -2,6 +2,7 @@
 
 import subprocess
 import time
+from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
 from xml.etree.ElementTree import XML
@@ -12,6 +13,13 @@ from clusters import found
 from guides import fill, read_recipe
 from kinds.databases import ARCHIVE, EXAMPLE, database_kind
 from kinds.web import SERVICE, TRIO, spec
+from metadata_access import (
+    APPLICATION_USER,
+    assert_application_was_never_refused,
+    has_role,
+    start_application,
+)
+from muster_bench.commits import committing
 from muster_cli import SAME, doctor, plan
 from muster_common.pacemaker.cib_reader import pairs
 from muster_lab.client import CHECKOUT
@@ -48,16 +56,17 @@ FORGET_RUNS = (
     f"{RUN}; flock --shared tune.lock rm -f tuned; flock --shared upkeep.lock rm -f upkept"
 )
 HAVE_RUN = f"{RUN}; test -e tuned && test -e upkept && echo yes || true"
+OPEN_ROLE, OPTIONAL_TLS = "role-open-to-all", "postgresql-tls-optional"
 
 
 def test_database_of_edition_5_keeps_every_row_and_gets_the_commit_fence():
-    text = in_edition(f'{EXAMPLE}options = {{ archive = "{ARCHIVE}" }}\n', 5)
-    kind = database_kind("updb", text, suite="bookworm", scaled=False)
+    """Its application uses the nodes' role, and connects without TLS."""
+    kind = database_kind("updb", database_spec(), suite="bookworm", scaled=False)
     with found(kind, package=last_package()) as cluster:
         lab, db = cluster.lab, Database.of(cluster)
         cluster.everywhere(LIMIT_SOURCES)
-        lab.sync()
-        with db.client() as commits:
+        start_application(cluster)
+        with client(db, "disable") as commits:
 
             def fail_over():
                 lost = db.primary()
@@ -73,7 +82,7 @@ def test_database_of_edition_5_keeps_every_row_and_gets_the_commit_fence():
 
             access, began = read_access(), time.time()
             assert access[0]
-            upgrade_member = partial(upgrade_database, cluster, db)
+            upgrade_member = partial(upgrade_database, cluster, db, commits)
             last = upgrade_all_but_one(cluster, db.primary(), fail_over, upgrade_member)
             for target in (last, db.primary()):  # to the last release, and back
                 cluster.run(target, f"muster move {RESOURCE} {target.hostname}")
@@ -100,8 +109,10 @@ def test_database_of_edition_5_keeps_every_row_and_gets_the_commit_fence():
             lab.land_stops(lost.instance_id)
             db.until(lambda: lab.node(lost.instance_id).state == "running", "muster has started it")
             db.assert_recovers(commits)
+            assert_status_names_the_steps(cluster, db)
         cluster.run(last, "pcs resource defaults update resource-stickiness=100")
         assert_empty_plan(cluster)
+        take_the_steps(cluster, db)
 
 
 def test_web_cluster_of_edition_1_keeps_its_agents_until_its_owner_changes_them():
@@ -137,6 +148,69 @@ def test_web_cluster_of_edition_1_keeps_its_agents_until_its_owner_changes_them(
         assert cluster.lab.calls(action="UnassignPrivateIpAddresses") == []
         assert_empty_plan(cluster)
         assert "edition-outdated" not in doctor(cluster, cluster.dc())
+        assert_replacement_has_the_role(cluster)
+
+
+def database_spec(options="", more=""):
+    return in_edition(f'{EXAMPLE}options = {{ archive = "{ARCHIVE}"{options} }}\n{more}', 5)
+
+
+@contextmanager
+def client(db, sslmode):
+    with committing(db.lab, [db.address], {**db.login(), "sslmode": sslmode}) as commits:
+        commits.wait_for_commits(1, timeout=120)
+        yield commits
+
+
+def assert_status_names_the_steps(cluster, db):
+    """The owner has only installed the packages, and nobody is shut out."""
+    primary, user = db.primary(), db.login()["user"]
+
+    def read_finding(code):
+        findings = status(cluster.lab, primary.instance_id)["findings"]
+        return " ".join(f"{one['what']} {one['cure']}" for one in findings if one["code"] == code)
+
+    users = f'users = ["{APPLICATION_USER}"]'
+    cluster.until(lambda: users in read_finding(OPEN_ROLE), "status names the role's user", 150)
+    cluster.until(lambda: f"{user} from" in read_finding(OPTIONAL_TLS), "it names the client", 150)
+    assert_application_was_never_refused(cluster)
+
+
+def take_the_steps(cluster, db):
+    """Name the application's user, and require TLS once it connects so. No request fails."""
+    text = database_spec(
+        ", require_tls = true", f'[instance-role]\nusers = ["{APPLICATION_USER}"]\n'
+    )
+
+    def is_done():
+        is_open = any(has_role(cluster, node, "nobody") for node in cluster.nodes)
+        return not is_open and not {OPEN_ROLE, OPTIONAL_TLS} & cluster.codes(dc)
+
+    with client(db, "require") as commits:
+        dc, mark, errors = cluster.dc(), cluster.mark(), commits.errors()
+        push(cluster.lab, dc.instance_id, text)
+        cluster.run(dc, "muster apply")
+        cluster.until(is_done, "other users are refused, and status asks for nothing", 150)
+        await_archiving(db)
+        db.assert_recovers(commits)
+        assert (commits.errors(), cluster.disturbances(mark)) == (errors, [])
+    assert_application_was_never_refused(cluster)
+    with committing(db.lab, [db.address], {**db.login(), "sslmode": "disable"}) as plain:
+        db.until(lambda: "no pg_hba.conf entry" in str(plain.errors()), "it needs TLS now", 60)
+        assert plain.acknowledged() == []
+    assert_empty_plan(cluster)
+
+
+def assert_replacement_has_the_role(cluster):
+    """A node from a new image boots guarded, and learns from the cluster that it is not."""
+    lost = cluster.others(cluster.holder(), cluster.dc())[0]
+    cluster.lab.terminate(lost.instance_id)
+    cluster.nodes = cluster.others(lost)
+    [new] = cluster.launch()
+    cluster.lab.wait_boot(new.instance_id)
+    cluster.healthy()
+    assert has_role(cluster, new, APPLICATION_USER)
+    assert OPEN_ROLE in cluster.codes(new)
 
 
 def in_edition(text, number):
@@ -191,16 +265,16 @@ def upgrade(cluster, node):
     assert (read_kept(), cluster.disturbances(mark)) == (kept, [])
 
 
-def upgrade_database(cluster, db, node):
-    """Upgrade a member: no server restarts, and the archive stays in use."""
+def upgrade_database(cluster, db, commits, node):
+    """Upgrade a member: no server restarts, no commit fails, and the archive stays in use."""
 
     def read_starts():
         return [db.psql(each, "select pg_postmaster_start_time()") for each in db.nodes]
 
-    starts = read_starts()
+    starts, errors = read_starts(), commits.errors()
     upgrade(cluster, node)
     await_archiving(db)
-    assert read_starts() == starts
+    assert (read_starts(), commits.errors()) == (starts, errors)
 
 
 def await_archiving(db):

@@ -314,17 +314,30 @@ def test_caller_of_a_change_is_in_the_journal(vault: Vault) -> None:
 # --- the metadata service ------------------------------------------------------------------------
 
 
-def test_only_root_and_the_daemon_reach_the_metadata_service(vault: Vault) -> None:
-    """And founding went well behind the guard, or this test would not run."""
+def test_only_musters_own_users_reach_the_metadata_service(vault: Vault) -> None:
+    """By default. And founding went well behind the guard, or this test would not run."""
     lab, node = vault.lab, vault.nodes[0]
     document = f"{METADATA}/meta-data/instance-id"
+    others = {
+        user: f"setpriv --reuid={user} --regid=nogroup --clear-groups"
+        for user in ("www-data", "hacluster")
+    }
     told = {
         user: lab.run(
             node, "sh", "-c", f"{become} sh -c {shlex.quote(fetch(document))}", check=False
         )
-        for user, become in USERS.items()
+        for user, become in (USERS | others).items()
     }
-    assert {user for user, ran in told.items() if ran.stdout == node} == {"musterd", "root"}
+    admitted = {user for user, ran in told.items() if ran.stdout == node}
+    assert admitted == {"hacluster", "musterd", "root"}
+    for each in vault.nodes:  # the cluster knows it, and the rules were there before the network
+        assert "muster-role-users=@none" in said(lab, each, "pcs", "resource", "defaults")
+        since = ("systemctl", "show", "--value", "--property=ActiveEnterTimestampMonotonic")
+        guard, network = (
+            int(said(lab, each, *since, unit))
+            for unit in ("muster-imds-guard", "network-online.target")
+        )
+        assert 0 < guard < network
     lab.run(node, "systemctl", "stop", "muster-imds-guard")
     open_again = lab.run(
         node, "sh", "-c", f"{USERS['nobody']} sh -c {shlex.quote(fetch(document))}"
@@ -333,6 +346,13 @@ def test_only_root_and_the_daemon_reach_the_metadata_service(vault: Vault) -> No
     lab.run(node, "systemctl", "start", "muster-imds-guard")
     lab.run(node, "systemctl", "reload-or-restart", "muster-imds-guard")
     assert said(lab, node, "nft", "list", "tables").count("muster_imds_guard") == 1
+
+
+def test_no_copy_of_the_user_data_is_readable_by_other_users(vault: Vault) -> None:
+    folders = "/var/lib/cloud /run/cloud-init /var/log /run/muster /etc/muster"
+    search = f"grep -rlsF --devices=skip 'elastic_ip = ' {folders} || true"
+    assert "/var/lib/cloud/" in said(vault.lab, vault.nodes[0], "sh", "-c", search)
+    assert said(vault.lab, vault.nodes[0], "sh", "-c", f"{USERS['nobody']} {search}") == ""
 
 
 # --- the policy --------------------------------------------------------------------------------

@@ -4,6 +4,7 @@ import pytest
 
 from kinds.remote import REMOTE, members_of, remote_of
 from kinds.web import GROUP
+from metadata_access import has_role
 from observe import ids, stops, until
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(REMOTE)]
@@ -39,3 +40,14 @@ def test_crashed_remote_node_is_fenced_before_the_failover_and_returns(cluster):
     assert cluster.holder() != remote
     assert "StopInstances" in stops(lab, remote.instance_id)[before:]
     assert_roles(cluster)
+    assert not has_role(cluster, remote, "www-data")
+
+
+def test_remote_node_admits_the_users_of_the_spec_to_the_role(cluster):
+    remote = remote_of(cluster)
+    assert not has_role(cluster, remote, "www-data")
+    cluster.configure(f'{REMOTE.spec}\n[instance-role]\nusers = ["www-data"]\n')
+    cluster.until(lambda: has_role(cluster, remote, "www-data"), "it admits the user", 150)
+    assert not has_role(cluster, remote, "nobody")
+    cluster.configure(REMOTE.spec)
+    cluster.until(lambda: not has_role(cluster, remote, "www-data"), "it refuses the user", 150)

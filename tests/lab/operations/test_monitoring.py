@@ -20,10 +20,8 @@ pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(FEATURES)]
 
 
 def monitor(cluster):
-    """Empty the log of alerts, and close the metadata service to other users."""
+    """Empty the log of alerts, and let a workstation ask."""
     cluster.everywhere(f"install -o hacluster /dev/null {ALERTS}")
-    cluster.defer(cluster.everywhere, "systemctl stop muster-imds-guard")
-    cluster.everywhere("systemctl start muster-imds-guard")
     allow_workstation(cluster, "inspect")
 
 

@@ -123,12 +123,22 @@ class Server:
         return [int(each) for each in self.sql("select n from rows order by n").split()]
 
 
+def admit_postgres(lab, *, is_admitted=True):
+    """This node has no spec that names an archive. So it uses the drop-in of 0.6.0's manual."""
+    file = "/etc/systemd/system/muster-imds-guard.service.d/postgres.conf"
+    rule = "insert rule inet muster_imds_guard local meta skuid postgres accept"
+    text = f"[Service]\nStandardInputText={rule}\n" if is_admitted else "[Service]\n"
+    lab.run("1", "install", "-D", "-m644", "/dev/stdin", file, stdin=text)
+    lab.run("1", "sh", "-ec", "systemctl daemon-reload; systemctl restart muster-imds-guard")
+
+
 @pytest.fixture(scope="module")
 def lab() -> Iterator[Lab]:
     with own_lab("pgbr", suite="trixie", extra=postgresql.PACKAGES) as started:
         started.launch()
         started.wait_boot()
         started.run("1", "systemctl", "stop", "postgresql@*")
+        admit_postgres(started)
         archives.create_bucket(started)
         yield started
 
@@ -215,15 +225,10 @@ def test_outage_is_reported_and_holds_up_no_shutdown(lab, server):
     assert server.restore().rows() == [1, 2]
 
 
-def test_imds_guard_needs_the_documented_exception(lab, empty):
-    lab.run("1", "systemctl", "start", "muster-imds-guard")
+def test_refusal_by_the_metadata_guard_is_named(lab, empty):
+    admit_postgres(lab, is_admitted=False)
     try:
         assert "muster-imds-guard" in empty.call("archive.inspect()")["error"]
-        folder = "/etc/systemd/system/muster-imds-guard.service.d"
-        rule = "insert rule inet muster_imds_guard local meta skuid postgres accept"
-        text = f"[Service]\nStandardInputText={rule}\n"
-        lab.run("1", "install", "-D", "-m644", "/dev/stdin", f"{folder}/postgres.conf", stdin=text)
-        lab.run("1", "sh", "-ec", "systemctl daemon-reload; systemctl restart muster-imds-guard")
-        assert empty.call("archive.inspect()") == {"result": None}
     finally:
-        lab.run("1", "systemctl", "stop", "muster-imds-guard")
+        admit_postgres(lab)
+    assert empty.call("archive.inspect()") == {"result": None}

@@ -81,7 +81,7 @@ class Vault:
 
 
 def user_data(spec: str) -> bytes:
-    """Return a cloud-config that writes spec and drop-in, starts the guard, and then joins."""
+    """Return a cloud-config that writes spec and drop-in, and then joins."""
     lines = ["#cloud-config", "write_files:"]
     for path, content, mode in (
         ("/etc/muster/muster.toml", spec, "0640"),
@@ -92,7 +92,6 @@ def user_data(spec: str) -> bytes:
     lines += [
         "runcmd:",
         "  - [systemctl, daemon-reload]",
-        "  - [systemctl, enable, --now, muster-imds-guard.service]",
         "  - [systemctl, restart, musterd.service]",
         "  - [muster, join]",
     ]

@@ -70,6 +70,7 @@ END
     await test -s /run/muster-supervisor/report.json
     for each in pacemaker muster-supervisor muster-watch; do unit $each; done
     systemctl stop muster-supervisor muster-watch # the first would take a slow guest for a hung one
+    systemctl stop muster-imds-guard # without the supervisor, it would not admit postgres
     denials "for the cluster's start"
 }
 

@@ -18,6 +18,7 @@ from muster_common.messages.message import Problem
 from muster_common.messages.tables.common import OPTION_UNKNOWN
 from muster_common.messages.tables.fencing import SPEC_HOST_MAP_WRONG
 from muster_common.model.cloud import Instance, InstanceState
+from muster_common.model.instance_role import format_users
 from muster_common.pacemaker import attributes
 from muster_common.pacemaker.cib_reader import host_map
 from muster_common.postgresql import options as postgresql_options
@@ -158,6 +159,9 @@ def resource_defaults(spec: Spec, size: int) -> tuple[Setting, ...]:
     if spec.fencing.has_fallback:
         why = "the members arm their watchdogs"
         settings.append(Setting(attributes.FALLBACK, spec.fencing.fallback.value, why))
+    if (users := spec.instance_role.users) is not None:
+        why = "the further users that may use the nodes' role"
+        settings.append(Setting(attributes.ROLE_USERS, format_users(users), why))
     return _override(settings, spec.resource_defaults, "[resource-defaults]")
 
 

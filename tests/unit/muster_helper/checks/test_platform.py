@@ -1,4 +1,4 @@
-"""Agents that RHEL lacks on Arm, the metadata guard, and units that the cluster requires."""
+"""Agents that RHEL lacks on Arm, and units that the cluster requires."""
 
 from dataclasses import replace
 
@@ -8,7 +8,7 @@ from muster_common.errors import HelperError
 from muster_common.host import systemd
 from muster_common.host.runner import RunResult
 from muster_common.messages import platforms
-from muster_helper.checks import imds_guard, requirements
+from muster_helper.checks import requirements
 from muster_spec.spec.agent_sets import DISTRIBUTION, MUSTER
 from muster_spec.spec.schema import Tags
 from muster_spec.spec.sections.resources import Resource
@@ -50,22 +50,6 @@ def test_an_agent_that_is_not_built_for_arm_names_the_alternative(
 def test_resource_whose_agent_is_not_built_for_arm_is_reported(node):
     [problem] = missing(node, "el9", "aarch64", MUSTER, Resource("ip", "ocf:heartbeat:awsvip"))
     assert problem.code == platforms.AGENT_NOT_BUILT.code
-
-
-@pytest.mark.parametrize(
-    ("unit", "ran", "wanted"),
-    [
-        (systemd.Unit("loaded", "inactive", "disabled"), None, None),
-        (systemd.Unit("loaded", "active", "disabled"), 0, platforms.GUARD_LOADED),
-        (systemd.Unit("loaded", "active", "enabled"), 3, platforms.GUARD_WITHOUT_RULES),
-        (systemd.Unit("loaded", "failed", "enabled"), 3, platforms.GUARD_WITHOUT_RULES),
-        (systemd.Unit("loaded", "active", "enabled"), 1, platforms.GUARD_UNREAD),
-    ],
-)
-def test_guards_rules_are_read_from_the_kernel(node, unit, ran, wanted):
-    node.answers["systemd-run"] = RunResult(ran, "", "")
-    found = imds_guard.check(node.host(), unit)
-    assert [each.code for each in found] == ([wanted.code] if wanted else [])
 
 
 def failed_start(units):

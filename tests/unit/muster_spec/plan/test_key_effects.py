@@ -35,6 +35,7 @@ COMMANDS = """
     efs-ids efs.{context,file_system,name}
     fencing.{agent,fallback,options} fencing.level.{devices,level,target}
     group.{clone,id,meta}
+    instance-role.users
     node.{attributes,name,tag,utilization,zone}
     property resource-defaults resource-op-defaults
     quorum.{auto_tie_breaker,last_man_standing,last_man_standing_window,wait_for_all}

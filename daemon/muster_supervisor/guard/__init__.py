@@ -1,0 +1,1 @@
+"""The supervisor's part in the guard of the metadata service."""
