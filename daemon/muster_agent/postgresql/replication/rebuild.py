@@ -15,7 +15,7 @@ from muster_agent.postgresql.directory import replaced, storage, tablespaces
 from muster_agent.postgresql.directory.replaced import format_size
 from muster_agent.postgresql.pacemaker import HOLDING, REPLICA, UNUSABLE, report
 from muster_agent.postgresql.programs import StepError, log, output
-from muster_agent.postgresql.replication import slots, wal
+from muster_agent.postgresql.replication import discarded, slots, wal
 from muster_agent.postgresql.rules import NO_DATA, Record, has_diverged
 from muster_agent.postgresql.server import Server, State, system_id
 from muster_common.messages.stores import postgresql as messages
@@ -310,7 +310,12 @@ class Rebuild:
             self._publish(_CHECKING)
             # Without the WAL, it would wait for the archive.
             output(sessions.run_client([*command, "--target=blackhole", "--wal-method=fetch"]))
-        elif not tablespaces.of_member(self._server, record.primary):  # a stream holds only one
+        elif tablespaces.of_member(self._server, record.primary):  # a stream holds only one
+            raise _NoRoomError(
+                f"it does not fit beside {self._server.data}, which may have the last good copy of"
+                " a page: before PostgreSQL 15, only a copy verifies the primary's tablespaces"
+            )
+        else:
             self._publish(_CHECKING)
             command += ["--pgdata=-", "--format=tar", "--wal-method=fetch"]
             output(sessions.run_client(["/bin/sh", "-c", 'exec "$@" >/dev/null', "--", *command]))
@@ -341,6 +346,7 @@ class Rebuild:
         self._stop_diverged(record)
         aside = storage.keep_last_wal(server)
         log(f"rewinding to {record.primary}; keeping the former WAL in {aside}")
+        discarded.note(server, record, aside)
         storage.invalidate(server)
         source = f"--source-server={server.conninfo(record.primary)} dbname={database}"
         source += f" options='{sessions.LOCAL_OPTIONS}'" if is_superuser == "on" else ""

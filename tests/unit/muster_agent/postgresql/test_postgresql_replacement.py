@@ -5,11 +5,13 @@ import shutil
 
 import pytest
 
+from muster_agent.postgresql import sessions
 from muster_agent.postgresql.directory import replaced, storage
 from muster_agent.postgresql.replication.rebuild import Rebuild
 from muster_agent.postgresql.rules import Position, Voters
 from muster_agent.postgresql.server import State
 from muster_agent.postgresql.timelines import name_history
+from muster_common.process import Result
 from played_database import write_database
 from played_pgbackrest import fork
 
@@ -38,6 +40,26 @@ def read_rows(data):
 
 def read_kept(db):
     return [read_rows(each) for each in sorted(db.server.directory.glob("replaced-*"))]
+
+
+@pytest.mark.parametrize("has_tablespace", [False, True])
+def test_data_is_not_deleted_unless_the_primarys_pages_were_verified(
+    db, space, monkeypatch, has_tablespace
+):
+    """This pg_basebackup has no --target, as before PostgreSQL 15."""
+
+    def run_client(argv, *more, real=sessions.run_client):
+        if "--help" in argv or "--pgdata=-" in argv:
+            db.tell(" ".join(argv))
+            return Result(argv, 0, "", "")
+        return real(argv, *more)
+
+    monkeypatch.setattr(sessions, "run_client", run_client)
+    db.answers = {"pg_tablespace_size": [["9", "1000"]], "pg_stat_replication": [["c"]]}
+    db.answers["pg_tblspc"] = [["9", str(space)]] * has_tablespace
+    is_waiting = copy(db).startswith("waiting;postgresql-no-room;")
+    assert (is_waiting, db.rows == "present") == (has_tablespace, has_tablespace)
+    assert bool(db.find("--pgdata=-")) != has_tablespace
 
 
 def test_each_replaced_database_is_kept_whole_with_its_tablespace(db, space):
