@@ -14,6 +14,7 @@ from muster_agent.postgresql import programs, selinux
 from muster_agent.postgresql.directory import replaced, tablespaces
 from muster_agent.postgresql.directory.tablespaces import Locations
 from muster_agent.postgresql.programs import StepError, as_postgres, log, output
+from muster_agent.postgresql.replication import wal_records
 from muster_agent.postgresql.rules import NO_DATA, OTHER_DATA, Record
 from muster_agent.postgresql.server import Server, system_id
 from muster_common import atomic_files
@@ -57,6 +58,12 @@ def own_system_id(server: Server) -> str | None:
         return system_id(server.data)
     except OSError:
         return "unreadable"
+
+
+def describe_unknown_version(data: Path) -> str:
+    """Return why no restore could read the WAL of a data directory's major version, or ""."""
+    version = (data / "PG_VERSION").read_text("ascii", "replace").strip()
+    return wal_records.describe_unreadable(version)
 
 
 def has_lost_control_file(server: Server) -> bool:
@@ -238,7 +245,9 @@ def install(
 
 def initialize(server: Server, target: Path) -> None:
     """Create an empty database."""
-    options = ("--encoding=UTF8", "--locale=C.UTF-8", "--data-checksums", "--auth=peer")
+    # Only the collation C is the same with every C library, and nodes may differ in theirs.
+    locale = ("--encoding=UTF8", "--locale=C.UTF-8", "--lc-collate=C")
+    options = (*locale, "--data-checksums", "--auth=peer")
     with selinux.explained(initdb := server.program("initdb"), target):
         output(as_postgres([initdb, f"--pgdata={target}", *options]))
 

@@ -1,7 +1,7 @@
 """Finds the commits in WAL segments. Pure.
 
-These parts of the format are the same in PostgreSQL 13 to 18. pg_waldump is in a package that RHEL
-does not install with the server. Checksums are left to the replay.
+pg_waldump is in a package that RHEL does not install with the server. Checksums are left to the
+replay. Before you add a version to `_FORMATS`, compare each constant here with its headers.
 """
 
 import struct
@@ -9,15 +9,28 @@ from collections.abc import Callable, Iterator
 from itertools import count
 from typing import NamedTuple
 
+from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rules import format_lsn
 
 Load = Callable[[int], bytes | None]  # a segment by its number; None after the last one
 
-_PAGE = struct.Struct("=2xH4xQI4x")  # flags, own position, remaining bytes of a record
+_PAGE = struct.Struct("=HH4xQI4x")  # magic, flags, own position, remaining bytes of a record
 _FIRST_PAGE = struct.Struct("=36xI")  # the size of a page
 _RECORD = struct.Struct("=IIQBB6x")  # length, transaction, previous record, operation, manager
 _LENGTH, _TIME = struct.Struct("=I"), struct.Struct("=q")
-_CONTINUES, _OVERWRITES = 1, 8  # flags of a page
+_CONTINUES = 1  # a flag of a page
+# By major version: XLOG_PAGE_MAGIC and XLP_FIRST_IS_OVERWRITE_CONTRECORD of xlog_internal.h.
+_FORMATS = {
+    13: (0xD106, 8),
+    14: (0xD10D, 8),
+    15: (0xD110, 8),
+    16: (0xD113, 8),
+    17: (0xD116, 8),
+    18: (0xD118, 8),
+    19: (0xD122, 4),
+}
+_OVERWRITES = dict(_FORMATS.values())
+_KNOWN = f"muster reads the WAL of PostgreSQL {min(_FORMATS)} to {max(_FORMATS)}"
 _XLOG, _TRANSACTION, _DATABASE = 0, 1, 4  # resource managers
 _SWITCH, _COPY_DIRECTORY = 0x40, 0x00
 _COMMIT, _PREPARE, _COMMIT_PREPARED, _ABORT_PREPARED = 0x00, 0x10, 0x30, 0x40
@@ -35,6 +48,13 @@ class InvalidWalError(Exception):
         self.lsn = lsn
 
 
+class UnknownWalError(StepError):
+    """The WAL may be intact, so no restore may take this for its end."""
+
+    def __init__(self, magic: int) -> None:
+        super().__init__(f"{_KNOWN}, and this has the format 0x{magic:04X}; upgrade muster")
+
+
 class Boundary(NamedTuple):
     """A record after which replay can stop: a commit, or a step of a prepared transaction.
 
@@ -47,6 +67,12 @@ class Boundary(NamedTuple):
     end: int
     time: float | None
     is_commit: bool = False
+
+
+def describe_unreadable(version: str) -> str:
+    """Return why the WAL of a major version cannot be read; "" if it can."""
+    is_known = version in map(str, _FORMATS)
+    return "" if is_known else f"{_KNOWN}, and this is version {version}"
 
 
 def read_boundaries(load: Load, first: int, size: int) -> Iterator[Boundary]:
@@ -64,7 +90,7 @@ class _Reader:
     """Follows the chain of records through consecutive segments."""
 
     def __init__(self) -> None:
-        self._previous = 0
+        self._previous = self._magic = 0
         self._start, self._head, self._remaining = 0, b"", 0  # the record that is being read
 
     def read(self, segment: bytes, base: int) -> Iterator[Boundary]:
@@ -121,12 +147,17 @@ class _Reader:
 
     def _open_page(self, segment: bytes, base: int, page: int) -> int:
         """Check a page's header, and return the remaining bytes of an earlier record."""
-        flags, position, stated = _PAGE.unpack_from(segment, page)
+        magic, flags, position, stated = _PAGE.unpack_from(segment, page)
+        self._magic = self._magic or magic
+        if (magic, position) != (self._magic, base + page):
+            raise InvalidWalError(base + page)
+        if magic not in _OVERWRITES:
+            raise UnknownWalError(magic)
         remaining: int = stated if flags & _CONTINUES else 0
-        if flags & _OVERWRITES:  # a crash has cut that record short
+        if flags & _OVERWRITES[magic]:  # a crash has cut that record short
             self._remaining = 0
         is_known = self._previous or self._remaining
-        if position != base + page or (is_known and remaining != self._remaining):
+        if is_known and remaining != self._remaining:
             raise InvalidWalError(base + page)
         return remaining
 
