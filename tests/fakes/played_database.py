@@ -57,7 +57,9 @@ def write_database(data, rows):
     (data / "global/pg_control").write_bytes((7).to_bytes(8, sys.byteorder))
     (data / "PG_VERSION").write_text("15")
     (data / "rows").write_text(rows)
-    set_control(data, {"Database cluster state": "in production"})
+    set_control(data, {"Database cluster state": "in production", "Bytes per WAL segment": SIZE})
+    set_control(data, {"Latest checkpoint location": "0/7000028"})
+    set_control(data, {"Latest checkpoint's TimeLineID": 1})
     set_control(data, {f"{x.label} setting": x.default for x in configuration.LIMITS.values()})
 
 

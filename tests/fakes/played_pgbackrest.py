@@ -30,6 +30,7 @@ class Repository:
         self.stanzas, self.segments, self.histories = ["muster"], {name(1, 5)}, {}
         self.backups, self.calls, self.statuses = [], [], {}
         self.owner, self.lock_error = None, "Resource temporarily unavailable"
+        self.arrival = int(time.time()) - 30  # of every object
         self.info = {"db": [{"id": 1, "system-id": 7}], "archive": [{"id": "15-1"}]}
         self.add_backup(1, 5)
         places = {"config": data / "pgbackrest.conf", "data": data, "socket_directory": data}
@@ -94,4 +95,4 @@ class Repository:
         }
         own = (each for each in self.segments if arguments[0].endswith(each[:16]))
         files = [f"{each}-0.zst" for each in own] + [f"{name(1, 99)}.partial-0.zst"]
-        return json.dumps(dict.fromkeys(listed.get(arguments[0], files)))
+        return json.dumps({x: {"time": self.arrival} for x in listed.get(arguments[0], files)})

@@ -1,13 +1,16 @@
 """The real pgBackRest for the servers without nodes. Its repository is a directory."""
 
 from dataclasses import replace
+from unittest import mock
 
 import pytest
 
-from muster_agent.postgresql import primary, programs
+from muster_agent.postgresql import primary, programs, standby
 from muster_agent.postgresql.archive.pgbackrest import Archive
+from muster_agent.postgresql.restore import data_steps
 from muster_agent.postgresql.rules import format_lsn, parse_lsn
 from muster_agent.postgresql.settings import configuration, startup
+from muster_common.messages.stores.postgresql import RESTORE_AWAITED
 from postgresql_servers import wait_for
 
 
@@ -77,16 +80,29 @@ def elect(agents, *members):
 
 
 def replace_all_nodes(agents):
-    """Lose all members, and return the primary of new ones."""
-    return elect(agents, *lose_all_nodes(agents))
+    """Lose all members, restore the archive's end on new ones, and return their primary."""
+    members = lose_all_nodes(agents)
+    assert "error" not in (reply := restore_end(agents.a)), reply
+    return elect(agents, *members)
+
+
+def restore_end(member, **options):
+    """Take the steps of `muster data restore` without a primary. Return the last reply."""
+    with mock.patch("os.umask"):
+        reply = data_steps.perform(member, "prepare", options)
+        if "error" in reply:
+            return reply
+        return data_steps.perform(member, "switch", {"generation": reply["generation"]})
 
 
 def lose_all_nodes(agents):
-    """Lose the members with their volumes and the CIB, and return new ones."""
+    """Lose the members with their volumes and the CIB, and return new ones that await a restore."""
     members = (agents.a, agents.b, agents.c)
     agents.crash(*members)
     for each in members:
         each.directory.rename(each.directory.with_name(f"lost-{each.node}"))
     agents.set("record", None)
-    agents.boot(*members)
+    with mock.patch.object(standby, "_BRISK", 0):  # their jobs report at once
+        agents.boot(*members)
+    agents.monitor_until(lambda: agents.code(agents.a) == RESTORE_AWAITED.code, *members)
     return members

@@ -7,7 +7,7 @@ import sys
 import pytest
 
 from muster_agent.postgresql import processes, programs, server
-from muster_agent.postgresql.archive import ownership
+from muster_agent.postgresql.archive import ownership, succession
 from muster_agent.postgresql.directory import storage
 from muster_common.postgresql.options import Options
 from played_database import PlayedDatabase
@@ -21,8 +21,13 @@ def own_scopes(monkeypatch):
 
 @pytest.fixture(autouse=True)
 def no_cluster(monkeypatch):
-    """The host's own corosync.conf must not count."""
+    """The host's own corosync.conf and instance metadata must not count."""
+
+    def refuse():
+        raise OSError("this is no instance")
+
     monkeypatch.setattr(ownership, "COROSYNC_CONF", os.devnull)
+    monkeypatch.setattr(succession, "Metadata", refuse)
 
 
 @pytest.fixture
@@ -42,9 +47,10 @@ def database():
     """Return a function that writes the files by which a data directory is recognized."""
 
     def write(data, system_id, *files):
-        for name in ("global/pg_control", "PG_VERSION", "base/5/1259", *files):
+        for name in ("global/pg_control", "base/5/1259", *files):
             (data / name).parent.mkdir(parents=True, exist_ok=True)
             (data / name).write_bytes(system_id.to_bytes(8, sys.byteorder))
+        (data / "PG_VERSION").write_text("15\n")
 
     return write
 

@@ -4,15 +4,21 @@ from dataclasses import replace
 
 import pytest
 
-from muster_agent.postgresql import standby
 from muster_agent.postgresql.archive import archiving, pgbackrest
-from muster_agent.postgresql.pacemaker import OVERRIDE, REPLICA
+from muster_agent.postgresql.pacemaker import REPLICA
 from muster_agent.postgresql.settings import configuration
 from muster_agent.postgresql.timelines import History, name_history
 from muster_common.messages.stores import postgresql as messages
 from muster_common.postgresql.options import BACKUP_TOPIC, DAMAGE_TOPIC
 from played_pgbackrest import Repository, fork, name
-from postgresql_archive import await_archive, damage_page, elect, lose_all_nodes, replace_all_nodes
+from postgresql_archive import (
+    await_archive,
+    damage_page,
+    elect,
+    lose_all_nodes,
+    replace_all_nodes,
+    restore_end,
+)
 
 
 @pytest.fixture
@@ -151,11 +157,11 @@ def test_first_check_keeps_a_snapshot_that_overtakes_it(agents, repository):
 
 @pytest.mark.long
 @pytest.mark.timeout(900)
-@pytest.mark.parametrize("fault", ["gap", "last segment", "page"])
+@pytest.mark.parametrize(
+    "fault", ["gap", "last segment", pytest.param("page", marks=pytest.mark.versions("trixie"))]
+)
 @pytest.mark.usefixtures("sandbox")
-def test_imperfect_archive_restores_a_total_loss_only_with_the_override(
-    agents, repository, monkeypatch, fault
-):
+def test_imperfect_archive_restores_a_total_loss_only_with_consent(agents, repository, fault):
     a, segments = agents.a, []
     for number in (1, 2, 3):
         agents.commit(a, number)
@@ -171,12 +177,9 @@ def test_imperfect_archive_restores_a_total_loss_only_with_the_override(
         config = f"--config={a.run}/pgbackrest.conf"
         only = ("--type=full", "--repo1-retention-full=1")
         agents.members.run("pgbackrest", config, "--stanza=muster", "backup", *only)
-    monkeypatch.setattr(standby, "_BRISK", 0)
     members = lose_all_nodes(agents)
-    agents.monitor_until(lambda: agents.code(a) == messages.RESTORE_IMPERFECT.code, *members)
-    assert agents.record is None
-    agents.set(f"a.{OVERRIDE}", "true")
-    agents.monitor_until(lambda: agents.record, *members)
+    assert (restore_end(a)["cause"], agents.record) == ("defect", None)
+    assert "error" not in restore_end(a, accepts_defects=True)
     elect(agents, a)
     agents.monitor_until(lambda: agents.record.voters.names, *members)
     agents.commit(a, 4)

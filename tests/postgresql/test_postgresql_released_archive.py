@@ -5,7 +5,7 @@ import shutil
 import pytest
 
 import released_archive
-from postgresql_archive import elect, lose_all_nodes
+from postgresql_archive import lose_all_nodes
 from postgresql_restores import Operator
 
 pytestmark = [pytest.mark.slow, pytest.mark.system, pytest.mark.timeout(1500)]
@@ -33,9 +33,9 @@ def test_new_nodes_restore_its_end_its_undo_a_time_and_a_label(
     moment = released_archive.write(release, repository, tmp_path)
 
     members = lose_all_nodes(agents)
-    primary = elect(agents, *members)
+    assert operator.type("restore", "--yes") == 0
+    primary = getattr(agents, agents.record.primary)
     assert agents.rows(primary) == [1, 4]
-    agents.monitor_until(lambda: not agents.record.is_new, *members)
     for words, rows in (
         (("undo",), [1, 2, 3]),
         (("restore", "--time", moment), [1, 2]),

@@ -83,7 +83,7 @@ def test_restore_and_undo_outlast_a_returning_node_and_the_loss_of_all(agents, o
     assert agents.rows(restored) == [1, 2, 3, 5]
 
     # New nodes still know the history, and a time means what the service had then.
-    agents.monitor_until(lambda: not agents.record.is_new, a, b, c)
+    agents.monitor_until(lambda: agents.record.voters.names, a, b, c)
     assert operator.type("undo", "--yes") == Exit.OK
     assert agents.rows(restored) == [1, 4]
     assert operator.type("restore", "--time", second, "--yes") == Exit.OK

@@ -85,10 +85,13 @@ def take_point(site: Site, store: DataStore, label: str) -> RestorePoint:
 
 
 def plan_restore(site: Site, store: DataStore, request: RestoreRequest) -> Change:
-    """Return the restore to a point or a time."""
+    """Return the restore to a point or a time. Without a primary, the default is the latest."""
     listed = _run(site, store, "list", time=request.time)
     target: Document
-    if request.time is None:
+    is_latest = request.time is None and not request.point and not text(listed, "primary")
+    if is_latest and (moment := number(listed, "end")):
+        target = {"point": "", "time": None}
+    elif request.time is None:
         point = _choose_point(site, store, listed, request.point)
         target, moment = {"point": point.id, "time": None}, point.time
     elif flag(listed, "reaches"):
@@ -108,6 +111,8 @@ def plan_restore(site: Site, store: DataStore, request: RestoreRequest) -> Chang
         )
         return Change([summary], "", partial(_perform_beside, site, store, target, moment))
     loss = f"every commit after {format_time(moment)}, and the rows of unlogged tables"
+    if not target["point"] and request.time is None:
+        loss = f"what was never archived, including {loss}"
     return _plan_switch(site, store, listed, target, moment, loss)
 
 
@@ -171,7 +176,14 @@ def _choose_point(site: Site, store: DataStore, listed: Document, typed: str) ->
 def _plan_switch(
     site: Site, store: DataStore, listed: Document, target: Document, moment: float, loss: str
 ) -> Change:
-    primary = text(listed, "primary")
+    primary, is_lost = text(listed, "primary"), flag(listed, "is_lost")
+    perform = partial(_perform_switch, site, store, primary, target, moment, is_lost=is_lost)
+    if is_lost:
+        sentence = (
+            f"{store.name} starts from its archive, as of {describe_time(moment, site.now())}. The"
+            " volumes of former nodes, which may have later commits, stay as they are."
+        )
+        return Change([sentence], loss, perform)
     summary = [
         f"{store.name} returns to {describe_time(moment, site.now())}. That data is prepared and"
         " examined beside the present data, which every node keeps. Then sessions end, and commits"
@@ -181,7 +193,7 @@ def _plan_switch(
         summary.append("There is no primary, so `undo` will lack any unarchived commits.")
     else:
         summary.append(_describe_room_for_undo(site, store, listed, moment))
-    return Change(summary, loss, partial(_perform_switch, site, store, primary, target, moment))
+    return Change(summary, loss, perform)
 
 
 def _describe_room_for_undo(site: Site, store: DataStore, listed: Document, moment: float) -> str:
@@ -196,13 +208,14 @@ def _describe_room_for_undo(site: Site, store: DataStore, listed: Document, mome
 
 
 def _perform_switch(
-    site: Site, store: DataStore, node: str, target: Document, moment: float
+    site: Site, store: DataStore, node: str, target: Document, moment: float, *, is_lost: bool
 ) -> Sequence[str]:
     prepared, outcome = _prepare_and_switch(site, store, node, target)
     report = describe_data(store.name, prepared, moment)
     if not flag(outcome, "is_archived"):
         report.append("  the archive lacks the restore so far; `muster status` shows why")
-    report.append(f"  the way back: {site.format_command('undo', store.name)}")
+    if not is_lost:
+        report.append(f"  the way back: {site.format_command('undo', store.name)}")
     if not flag(outcome, "is_committing"):
         site.say("\n".join(report))
         raise FailedError(

@@ -359,7 +359,7 @@ def _balancers(document: Document, screen: Screen, folded: bool) -> None:
 
 def _resources(document: Document, screen: Screen, folded: bool) -> None:
     """Add the resources."""
-    resources = rows(document, "resources")
+    resources = [_with_actual_role(each, document) for each in rows(document, "resources")]
     shown = [each for each in resources if not (folded and _resource_state(each)[1] == GOOD)]
     if not resources:
         return
@@ -380,6 +380,15 @@ def _resources(document: Document, screen: Screen, folded: bool) -> None:
     if shown:
         screen.table(columns)
     _rest(screen, len(resources) - len(shown), len(resources), "started")
+
+
+def _with_actual_role(resource: Document, document: Document) -> Document:
+    """Pacemaker calls an instance unpromoted while its agent waits, perhaps without a server."""
+    own = (text(resource, "id"), text(resource, "node"), "waiting")
+    keys = ("resource", "node", "state")
+    is_waiting = any(tuple(text(x, key) for key in keys) == own for x in rows(document, "replicas"))
+    is_started = text(resource, "state") == "Started"
+    return {**resource, "state": "Waiting"} if is_waiting and is_started else resource
 
 
 def _resource_state(resource: Document) -> Cell:

@@ -79,6 +79,11 @@ class Record:
         return frozenset(filter(None, (self.primary, *self.voters.names)))
 
     @property
+    def is_vacant(self) -> bool:
+        """Whether it only precedes the restore into a new cluster, and names no holder."""
+        return self.is_new and not self.holders
+
+    @property
     def last_timeline(self) -> int:
         """The highest number that a server may have used. An archive takes each one only once."""
         return max(self.timeline, self.floor.timeline, self.archived)

@@ -7,6 +7,7 @@ from collections.abc import Callable, Collection
 from contextlib import suppress
 
 from muster_agent.postgresql import rules, scores, timelines
+from muster_agent.postgresql.archive import succession
 from muster_agent.postgresql.archive.pgbackrest import ArchiveError
 from muster_agent.postgresql.directory import damage, storage, tablespaces
 from muster_agent.postgresql.election import inquiry, promotion, readiness, refusal, replay, strays
@@ -34,6 +35,7 @@ from muster_common.messages.stores import postgresql as messages
 from muster_common.pacemaker.attributes import WAL_END
 
 _BRISK = 20.0  # seconds for which the job polls quickly, and reports no obstacle
+_RETRY = 60.0  # seconds between two starts of damaged data, which somebody may repair
 _AWAITS_WAL = report("copying", messages.AWAITS_WAL)
 _ASTRAY = "it waits for a timeline that was abandoned"
 _SENDER = """SELECT application_name, state, coalesce(replay_lsn - '0/0', 0)
@@ -56,11 +58,15 @@ class Standby:
         self._silence: StepError | None = None  # why the primary did not answer
         self._is_damaged = self._has_copied = False
         self._rebuild, self._catch_up = Rebuild(server, self._report), wal.CatchUp(server)
-        self._origination = Origination(server, self._report)
+        self._origination = Origination(server)
         self._replay = wal_end.ReplayWatch(server)
         self._compared = ""  # the generation whose primary has been asked for this node's WAL
         self._is_opening = False  # since this job has started the server
         self._started_at = self._runtime.wall()
+        self._damage, self._retry_at = (
+            "",
+            0.0,
+        )  # the report of a start that failed without a primary
 
     def run(self) -> None:
         """Take steps until the node is a voter, or its server has failed."""
@@ -107,7 +113,7 @@ class Standby:
         if view.is_in_maintenance:
             return self._reported or COPYING
         if record is not None and restoration.complete(server, record):
-            self._has_run = server.is_running
+            self._has_run, self._retry_at = server.is_running, 0.0
         self._publish_holding(view)
         if point := storage.unmounted(server):
             return report("waiting", messages.UNMOUNTED, point)
@@ -184,8 +190,10 @@ class Standby:
     def _with_unknown_data(self, view: View, record: Record | None) -> str:
         """Leave data alone, unless it is this cluster's and has only lost its identifier."""
         server = self._server
-        if record and storage.has_lost_control_file(server) and self._primary(view, record):
-            return self._replace(self._rebuild.copy, record)
+        if record and storage.has_lost_control_file(server):
+            if self._primary(view, record):
+                return self._replace(self._rebuild.copy, record)
+            return report("waiting", messages.DATA_DAMAGED, "pg_control is missing or corrupt")
         return report("waiting", messages.FOREIGN_DATA, server.data)
 
     def _primary(self, view: View, record: Record) -> State | None:
@@ -245,6 +253,8 @@ class Standby:
 
     def _start(self, record: Record, primary: State | None) -> str:
         server = self._server
+        if primary is None and self._runtime.monotonic() < self._retry_at:
+            return self._damage
         if self._has_run and self._is_opening:
             return self._after_failed_start("the server has ended", record, primary)
         if self._has_run:
@@ -263,6 +273,7 @@ class Standby:
             # Only a restore needs instance metadata now; the primary configures it again.
             with suppress(*((OSError,) if record.timeline else ())):
                 archive.configure()
+                succession.note_members(archive)
         if record.timeline == 0:  # a monitor may have seen the last failure before its job did
             self._supply_missing()
         if storage.is_diverged(server):
@@ -304,14 +315,20 @@ class Standby:
         return self._replace(self._rebuild.rewind, record)
 
     def _fail(self, why: object, primary: State | None) -> str:
-        """End the job, unless a missing file or a copy would cure the server's failure."""
+        """End the job, unless a missing file, a copy or a restore would cure the failure."""
         if self._supply_missing():
             self._has_run = self._is_opening = False
             return COPYING
         # After a copy by this job, Pacemaker's pauses come before the next one.
-        if primary is None or self._has_copied or not (error := damage.recent(self._server)):
+        if self._has_copied or not (error := damage.recent(self._server)):
             raise _EndedError(why) from None
         log(f"{self._server.resource}: the data is damaged: {error}")
+        if primary is None:  # a failed instance could neither say so, nor take restored data
+            scores.rate_self(self._pacemaker, Fitness.DOWN)
+            self._has_run = self._is_opening = False
+            self._damage = report("waiting", messages.DATA_DAMAGED, error)
+            self._retry_at = self._runtime.monotonic() + _RETRY
+            return self._damage
         self._is_damaged = True
         return COPYING
 
@@ -437,12 +454,17 @@ class Standby:
 
     def _stand_closed(self, view: View, record: Record) -> str:
         """Take part in the election with the position in the server's files."""
-        end = self._replay.read_end() if self._server.is_closed else None
+        is_closed = self._server.is_closed
+        # An imported database, which has no timeline yet, gets that WAL from the archive.
+        is_stuck = is_closed and record.timeline and wal_end.find_missing_start(self._server)
+        end = self._replay.read_end() if is_closed and not is_stuck else None
         if end is not None and end.is_consistent:
             return self._update_candidacy(view, record, end.position)
         inquiry.withdraw(self._pacemaker, view)
         if view.is_settled():
             scores.rate_self(self._pacemaker, Fitness.UNPROVEN, view)
+        if is_stuck:
+            return report("waiting", messages.DATA_DAMAGED, "pg_wal lacks the last checkpoint")
         return inquiry.REPLAYING if end is None else _AWAITS_WAL
 
     def _update_candidacy(self, view: View, record: Record, on_disk: Position | None = None) -> str:

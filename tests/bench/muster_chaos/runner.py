@@ -19,6 +19,7 @@ from muster_chaos.schedules import Round, Step
 from muster_chaos.target import RefusedError, Target
 from muster_chaos.witnesses import Witnesses, existing
 from muster_chaos.workloads import Workload
+from muster_common.messages.stores.postgresql import RESTORE_AWAITED
 from muster_lab.client import Lab
 from muster_lab.views import Node
 from observe import ids
@@ -91,7 +92,7 @@ class Run:
         return self._note(checker.check(self.history))
 
     def restore(self, recovery: float = RECOVERY) -> list[Violation]:
-        """Replace all nodes at once, and judge the database that they restore from the archive."""
+        """Replace all nodes at once, and judge the database that is restored from the archive."""
         lab, workload, archived = self.lab, self.workload, time.time()
         self.seen.note("round", text="the loss of all nodes")
         segment = workload.switch_segment(lab, self.node("holder").instance_id)
@@ -103,7 +104,9 @@ class Run:
             lab.terminate(node.instance_id)
         lab.launch(workload.kind.size, **workload.kind.options)
         self.over.wait(DETECTION)
-        ended, statuses = self.recover(2 * recovery)  # a founding, the restore, and two copies
+        if refusal := self._restore_on_request(recovery):
+            return self._note([Violation("no-restore", archived, refusal)])
+        ended, statuses = self.recover(recovery)  # two copies
         writes, reading = self.commits.acknowledged(), None
         if reasons := checker.unrecovered(ids(existing(lab)), writes, statuses, ended):
             self.seen.note("unreadable", text="; ".join(reasons))
@@ -113,6 +116,26 @@ class Run:
         due = sum(row.at < archived for row in writes)
         self.seen.note("restore", text=f"{due} writes to compare, after {ended - archived:.0f} s")
         return self._note(checker.check_restore(writes, archived, reading))
+
+    def _restore_on_request(self, seconds: float) -> str:
+        """Run the command that the new cluster must wait for. Return what has gone wrong."""
+        node, answers = existing(self.lab)[0].instance_id, ["status asks for no restore"]
+
+        def is_awaited() -> bool:
+            with suppress(MachineError):  # it still boots
+                shown = self.lab.run(node, "muster", "status", "--json", check=False).stdout
+                return RESTORE_AWAITED.code in shown
+            return False
+
+        def has_switched() -> bool:
+            if not is_awaited():
+                return False
+            ran = self.lab.run(node, "muster", "data", "restore", "--yes", check=False, timeout=600)
+            answers.append(ran.stdout + ran.stderr)
+            return "replayed commit" in answers[-1]  # the founding's last actions hold it
+
+        self.wait(has_switched, seconds)
+        return "" if "replayed commit" in answers[-1] else answers[-1] or "the command is silent"
 
     def _note(self, violations: list[Violation]) -> list[Violation]:
         for each in violations:

@@ -73,6 +73,12 @@ VERSION_MISSING = Message(
     "the major version of PostgreSQL in {detail}/PG_VERSION is not installed",
     "use an image with that version; a replica cannot have another",
 )
+VERSION_UNKNOWN = Message(
+    "postgresql-version-unknown",
+    "{resource} on {node} has a version of PostgreSQL that muster cannot restore to a time",
+    "{detail}",
+    "upgrade muster. For a new database, you can use an image with one of those versions instead",
+)
 PORT_TAKEN = Message(
     "postgresql-port-taken",
     "{resource} cannot start on {node}",
@@ -118,6 +124,20 @@ DATA_INCOMPLETE = Message(
     "{resource} on {node} waits for a primary to copy from",
     "a rewind or replacement of its data did not finish{detail}, so it cannot be promoted",
     "start the other members. If their data is lost for good, use `muster data restore`",
+)
+DATA_DAMAGED = Message(
+    "postgresql-data-damaged",
+    "{resource} on {node} cannot start, and waits for a primary to copy from",
+    "{detail}",
+    "start the other members. If their data is lost for good, use `muster data restore`",
+)
+NO_SERVER_STARTS = Message(
+    "postgresql-no-usable-data",
+    "{resource} is down, because no member has data from which a primary can start",
+    "{nodes}",
+    "run `sudo muster data restore {resource}`. That loses the commits that were never archived,"
+    " and keeps each node's files. Without an archive, start from a snapshot of a data volume"
+    " (docs/reference/terraform.md)",
 )
 AWAITS_TRANSACTION = Message(
     "postgresql-awaits-transaction",
@@ -217,24 +237,18 @@ ARCHIVE_UNREADABLE = Message(
 )
 ARCHIVE_FOREIGN = Message(
     "postgresql-archive-foreign",
-    "{resource} on {node} is not being archived, because its archive belongs to another cluster",
+    "{resource} on {node} is not being archived, because this cluster does not own the archive",
     "{detail}",
-    "set the option `archive` to an empty prefix. If this cluster has replaced that one for good,"
-    " delete that object instead, with `aws s3 rm`",
+    "set the option `archive` to an empty prefix. If no other cluster uses the archive any more,"
+    " write that id to that object instead: `echo ID | aws s3 cp - OBJECT`",
     Severity.WARNING,
 )
-RESTORE_FAILED = Message(
-    "postgresql-restore-failed",
-    "{resource} on {node} cannot restore the database from its archive",
+RESTORE_AWAITED = Message(
+    "postgresql-restore-awaited",
+    "{resource} is down until you restore it, because no member has its last commits",
     "{detail}",
-    f"remove that cause; the node tries again within an hour. For more, {_NODE_LOG}",
-)
-RESTORE_IMPERFECT = Message(
-    "postgresql-restore-imperfect",
-    "{resource} on {node} waits, because its archive has only a damaged or incomplete database",
-    "{detail}",
-    "recover the missing objects from the bucket's former versions, or attach a volume with the"
-    f" data. To start with what the archive has, run {_OVERRIDE} on {{node}}",
+    "run `sudo muster data restore {resource}`, which loses the commits that were never archived."
+    " To keep them, start from the last primary's volume instead (docs/postgresql.md)",
 )
 BACKUP_DAMAGED = Message(
     "postgresql-backup-damaged",
@@ -254,10 +268,14 @@ BACKUP_OVERDUE = Message(
 )
 
 REPORTS = (
-    *(ARCHIVE_FOREIGN, RESTORE_FAILED, RESTORE_IMPERFECT, BACKUP_DAMAGED),
+    *(ARCHIVE_FOREIGN, RESTORE_AWAITED, BACKUP_DAMAGED, VERSION_UNKNOWN),
     *(UNMOUNTED, FOREIGN_DATA, VERSION_MISSING, PORT_TAKEN, MEMBER_UNHEARD, DATA_CONFLICT),
     *(DATA_LOST, MAY_BE_BEHIND, STEP_FAILED, COMMITS_BLOCKED, SECRET_FAILED, ARCHIVE_FAILED),
     *(ARCHIVE_UNREADABLE, SETTING_OVERRIDDEN, NO_ROOM, TABLESPACE_UNUSABLE, MEMBER_REFUSES),
     *(REPLACED_DATA, SLOT_STALE, SLOTS_FAILED, AWAITS_TRANSACTION, AWAITS_WAL),
-    *(DATA_DIVERGED, DATA_INCOMPLETE),
+    *(DATA_DIVERGED, DATA_INCOMPLETE, DATA_DAMAGED),
 )
+UNUSABLE = frozenset(
+    each.code for each in (DATA_DAMAGED, DATA_INCOMPLETE, DATA_DIVERGED, AWAITS_WAL)
+)
+"""The reports of an instance that needs another node as its primary."""

@@ -31,17 +31,21 @@ attend() {
     ) >/dev/null 2>&1 &
     wait $child
 }
-# The owner's first word is its identity. Exit status 1 means that the archive has no owner.
+# The owner's first word is its identity, and the rest lists its instances: see Owner.admits.
+members="${0%/*}/archive-members"
+is_owner() {
+    owner=$(attend "$1" "$2" "$3" repo-get --ignore-missing muster-owner) || return 1
+    [ "$owner" = "$writer" ] && return 0
+    [ "${owner%% *}" = "$writer" ] || return 1
+    [ ! -s "$members" ] || printf '%s\n' "$owner" | grep -qwFf "$members"
+}
 if [ -s "${0%/*}/archive-writer" ]; then
     read -r writer <"${0%/*}/archive-writer"
-    owner=$(attend "$1" "$2" "$3" repo-get --ignore-missing muster-owner)
-    case "$? $owner" in
-    "1 " | "0 $writer "*) ;;
-    *)
-        echo "muster: the archive is unreadable, or belongs to another cluster" >&2
-        is_stopping && exit 126 || exit 1
-        ;;
-    esac
+    if ! is_owner "$@"; then
+        echo "muster: the archive is unreadable, or does not belong to this cluster" >&2
+        is_stopping && exit 126
+        exit 1
+    fi
 fi
 attend "$@" && exit 0
 # 45: an abandoned promotion has archived another version. Recovery reads neither.

@@ -5,7 +5,8 @@ from functools import partial
 
 from muster_agent.postgresql.archive import succession
 from muster_agent.postgresql.archive.catalog import Catalog
-from muster_agent.postgresql.archive.pgbackrest import ArchiveError, ForeignArchiveError
+from muster_agent.postgresql.archive.pgbackrest import Archive, ArchiveError, ForeignArchiveError
+from muster_agent.postgresql.directory import storage
 from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.pacemaker import REPLICA, View, report
 from muster_agent.postgresql.programs import StepError
@@ -26,17 +27,28 @@ def maintain(server: Server, view: View) -> str:
     """Take the backup that is due. Return the report of a failure, or ""."""
     try:
         if (archive := configuration.archive(server)) is not None:
-            archive.configure()
-            try:
-                succession.renew(server, view, archive)
-            finally:  # a failure to record the owner must not prevent its backups
-                verify = partial(_require_commit, server, view)
-                archive.maintain(partial(_observe, server, view), verify)
+            _check(server, view, archive)
+            if why := storage.describe_unknown_version(server.data):
+                return report("current", messages.VERSION_UNKNOWN, why)
     except ForeignArchiveError as refused:
         return report("current", messages.ARCHIVE_FOREIGN, refused)
     except (ArchiveError, StepError, OSError) as failed:
         return report("current", messages.ARCHIVE_FAILED, failed)
     return ""
+
+
+def _check(server: Server, view: View, archive: Archive) -> None:
+    verify = partial(_require_commit, server, view)
+    back_up = partial(archive.maintain, partial(_observe, server, view), verify)
+    archive.configure()
+    succession.note_members(archive)
+    try:
+        succession.renew(server, view, archive)
+    except (ArchiveError, StepError, OSError):
+        with suppress(ForeignArchiveError):  # a failure to update the owner prevents no backup
+            back_up()
+        raise
+    back_up()
 
 
 def _require_commit(server: Server, view: View) -> None:

@@ -64,6 +64,11 @@ class Catalog:
         """The highest number of a timeline that any server has used here."""
         return max((0, *self.timelines, *self.histories))
 
+    @property
+    def is_empty(self) -> bool:
+        """Whether it has neither a backup nor WAL."""
+        return not self.backups and not self.highest
+
     def find_current(self) -> History:
         """Return the history that the recorded primary has written last.
 

@@ -1,6 +1,8 @@
 """Which cluster may write to an archive (ADR 86)."""
 
 import json
+import re
+from collections.abc import Collection
 from contextlib import suppress
 from dataclasses import asdict, dataclass
 from pathlib import Path
@@ -19,6 +21,7 @@ class Owner:
         scope: the account and the region of the instances.
         instances: the members, as of the primary's last check.
         timeline: the highest that the cluster had used or seen then.
+        end: the last segment that the archive had then.
     """
 
     identity: str
@@ -27,9 +30,20 @@ class Owner:
     scope: str
     instances: tuple[str, ...]
     timeline: int
+    end: str = ""
+
+    def admits(self, identity: str, members: Collection[str]) -> bool:
+        """Return True if a cluster with these instances, if it knows them, is this owner.
+
+        Copies of the nodes' root volumes have the same identity, but share no instance.
+        """
+        is_stranger = members and self.instances and {*members}.isdisjoint(self.instances)
+        return identity == self.identity and not is_stranger
 
     def describe(self) -> str:
         """Return the words for a message."""
+        if not self.cluster:
+            return self.identity
         resource = self.identity.partition("/")[2]
         return f"{resource} of cluster {self.cluster} ({', '.join(self.instances)})"
 
@@ -40,13 +54,19 @@ class Owner:
 
     @classmethod
     def loads(cls, text: str) -> "Owner":
-        """Return the owner in an object. Raises ValueError."""
-        identity, _, rest = text.partition(" ")
+        """Return the owner in an object. Raises ValueError.
+
+        A person who hands the archive over writes only the identity.
+        """
+        identity, _, rest = text.strip().partition(" ")
+        if "/" in identity and not rest:
+            return cls(identity, "", "", "", (), 0)
         given = json.loads(rest)
         try:
             cluster, url, scope = (str(given[key]) for key in ("cluster", "url", "scope"))
-            instances = tuple(map(str, given["instances"]))
-            return cls(identity, cluster, url, scope, instances, int(given["timeline"]))
+            instances, end = tuple(map(str, given["instances"])), str(given.get("end", ""))
+            end = end if re.fullmatch("[0-9A-F]{24}", end) else ""
+            return cls(identity, cluster, url, scope, instances, int(given["timeline"]), end)
         except (KeyError, TypeError) as invalid:
             raise ValueError(f"the owner has no valid {invalid}") from None
 

@@ -7,7 +7,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from muster_agent.postgresql.archive.pgbackrest import Archive, ArchiveError
+from muster_agent.postgresql.archive.pgbackrest import Archive, ArchiveError, ForeignArchiveError
 from muster_agent.postgresql.jobs import Task
 from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.pacemaker import REPLICA
@@ -23,6 +23,7 @@ from muster_agent.postgresql.restore import (
 )
 from muster_agent.postgresql.restore.copies import BESIDE, INCOMING, PROOF, RestoredCopy
 from muster_agent.postgresql.restore.examination import DefectError, Findings, UnreadableError
+from muster_agent.postgresql.restore.origination import awaits_restore
 from muster_agent.postgresql.restore.points import Target
 from muster_agent.postgresql.restore.preparation import Preparation
 from muster_agent.postgresql.restore.progress import Progress
@@ -68,20 +69,29 @@ def perform(server: Server, step: str, arguments: Mapping[str, Any]) -> Document
 
 
 def locate(server: Server) -> Document:
-    """Return the `primary`, if one answers, and the nodes that have restored `copies`."""
+    """Return the `primary`, if one answers, and the nodes that have restored `copies`.
+
+    The database `is_lost` if only a restore can bring it back.
+    """
     view, name = server.pacemaker.read(), f"{REPLICA}{server.resource}{TOPIC}{COPIES_TOPIC}"
     nodes = [node for node in view.online if view.members[node].attributes.get(name)]
-    return {"primary": restoration.find_primary(server, view), "copies": nodes, "examines": True}
+    primary, is_lost = restoration.find_primary(server, view), awaits_restore(server, view)
+    return {"primary": primary, "copies": nodes, "examines": True, "is_lost": is_lost}
 
 
 def list_points(server: Server, time: float | None = None) -> Document:
-    """Return the restore `points`, the newest first, and whether a restore `reaches` a time."""
-    if (catalog := RestoredCopy(server, INCOMING).open_archive().read_catalog()) is None:
+    """Return the restore `points`, the newest first, and whether a restore `reaches` a time.
+
+    `end` is when the archive got its last WAL.
+    """
+    archive = RestoredCopy(server, INCOMING).open_archive()
+    if (catalog := archive.read_catalog()) is None:
         return {"points": [], "reaches": False}
     current = find_history(server, catalog)
     return {
         "points": [*map(_describe, points.list_points(catalog, current))],
         "reaches": time is not None and points.find_moment(catalog, current, time) is not None,
+        "end": archive.find_last_time(catalog, current),
     }
 
 
@@ -91,7 +101,8 @@ def take_point(server: Server, label: str) -> Document:
     # Until its first commit it can be discarded, and the archive would then refuse its successor.
     if archive.read_catalog() is None and read_record(server).is_new:
         raise StepError("the database is new, and gets its first backup once a standby has joined")
-    archive.create()  # the first periodic check may still be due
+    _await_first_check(server, archive)
+    archive.create()
     backup = archive.take_backup(label)
     server.markers.write_stamp(Task.BACK_UP, "", 0)  # it reports the newest backup
     return _describe(points.of_backup(backup))
@@ -104,7 +115,7 @@ def forecast(server: Server, size: float) -> Document:
 
 def prepare(server: Server, request: Request, progress: Progress = _SILENT) -> Document:
     """Build the copy that is to replace the database. Return its `generation`, and the findings."""
-    copy, record = RestoredCopy(server, INCOMING), read_record(server)
+    copy = RestoredCopy(server, INCOMING)
     with copy.lock():
         _require_uncommitted(server)
         had_primary = _find_primary(server) is not None
@@ -122,8 +133,14 @@ def prepare(server: Server, request: Request, progress: Progress = _SILENT) -> D
         except (StepError, ArchiveError, OSError):
             copy.discard()
             raise
+        is_all = request.time is None and not request.point and not findings.defects
         planned = restoration.store_plan(
-            server, record, own.timeline, had_primary=had_primary, last_segment=last
+            server,
+            source.record,
+            0 if source.is_lost and is_all else own.timeline,
+            had_primary=had_primary,
+            last_segment=last,
+            former_owner=source.owner.identity if source.is_lost and source.owner else "",
         )
         if findings.is_damaged:
             copy.accept_damage(planned.generation)
@@ -161,13 +178,15 @@ def await_service(
     """
     runtime, is_archived, is_committing = server.runtime, False, False
     deadline, seen = runtime.monotonic() + seconds, set[str]()
+    is_clone = _is_clone(server)
     while True:
         record = read_record(server)
         if record.generation != generation:
             raise StepError("the database has changed again")
         if _find_primary(server) is not None:
             with suppress(StepError):
-                is_archived = is_archived or bool(archive_commits(server, record.primary, progress))
+                if not is_archived and not is_clone:
+                    is_archived = bool(archive_commits(server, record.primary, progress))
             if not is_committing and (record.voters.names or not record.voters.acks):
                 with suppress(StepError):
                     server.query(_COMMIT, record.primary)
@@ -176,7 +195,7 @@ def await_service(
             progress.begin(line)
             seen.add(line)
             deadline = runtime.monotonic() + seconds
-        if (is_archived and is_committing) or not runtime.pause(1.0, deadline):
+        if (is_committing and (is_archived or is_clone)) or not runtime.pause(1.0, deadline):
             return {"is_archived": is_archived, "is_committing": is_committing}
 
 
@@ -203,7 +222,8 @@ def prove(server: Server, progress: Progress = _SILENT) -> Document:
         first, end = read_unarchived(server, catalog, history)
         lost = None if end is None else max(0.0, began - (first or began))
         target = latest.find_target(catalog, history)
-        prepared = Preparation(copy, catalog, progress, 0, latest.find_tail(catalog))
+        tail = latest.find_tail(catalog, history, source.owner)
+        prepared = Preparation(copy, catalog, progress, 0, tail)
         try:
             findings = prepared.build(target)
         except StepError as failed:
@@ -220,6 +240,24 @@ def clean_up(server: Server, names: Collection[str] = copies.NAMES) -> Document:
     for name in (each for each in copies.NAMES if each in names):
         _discard(server, RestoredCopy(server, name))
     return {}
+
+
+def _await_first_check(server: Server, archive: Archive) -> None:
+    """Only the primary's job can record a new archive's owner: it has Pacemaker's environment."""
+    if archive.writer and archive.read_owner() is None:
+        server.markers.write_stamp(Task.BACK_UP, "", 0)
+        for _ in server.runtime.attempts(server.runtime.monotonic() + _PICKUP, 2.0):
+            if archive.read_owner() is not None:
+                return
+
+
+def _is_clone(server: Server) -> bool:
+    try:
+        if archive := configuration.archive(server):
+            archive.require_own()
+    except ArchiveError as failed:
+        return isinstance(failed, ForeignArchiveError)
+    return False
 
 
 def _require_plan(server: Server, generation: str) -> None:

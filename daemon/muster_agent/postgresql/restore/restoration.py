@@ -16,7 +16,7 @@ from muster_agent.postgresql.jobs import Task
 from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.pacemaker import NEVER, PRIMARY, SCORE, View
 from muster_agent.postgresql.programs import StepError, log
-from muster_agent.postgresql.restore import tail
+from muster_agent.postgresql.restore import latest, tail
 from muster_agent.postgresql.restore.copies import EXPECTED, INCOMING, NAMES, RestoredCopy
 from muster_agent.postgresql.rules import Record
 from muster_agent.postgresql.server import Server, system_id
@@ -40,6 +40,7 @@ class Plan:
         self.replaced_timeline = int(stored["replaced_timeline"])
         self.had_primary = bool(stored.get("had_primary"))
         self.last_segment = str(stored.get("last_segment", ""))  # of the replaced timeline
+        self.former_owner = str(stored.get("former_owner", ""))  # of a lost database's archive
 
 
 def store_plan(
@@ -49,17 +50,20 @@ def store_plan(
     *,
     had_primary: bool = False,
     last_segment: str = "",
+    former_owner: str = "",
 ) -> Record:
-    """Declare the copy complete, and return its record. `former` is from before it was built."""
+    """Declare the copy complete, and return its record. `former` is from before it was built.
+
+    `replaced_timeline` is 0 if the copy has all of a lost database, which leaves nothing to undo.
+    """
     copy = RestoredCopy(server, INCOMING)
     end = copy.read_end()
     generation = promotion.new_generation(server)
     record = Record(system_id(copy.server.data), generation, server.node, floor=end)
     record = replace(record, timeline=end.timeline)
     plan = {"former": former.dumps(), "record": record.dumps(), "had_primary": had_primary}
-    text = json.dumps(
-        {**plan, "replaced_timeline": replaced_timeline, "last_segment": last_segment}
-    )
+    plan |= {"last_segment": last_segment, "former_owner": former_owner}
+    text = json.dumps({**plan, "replaced_timeline": replaced_timeline})
     atomic_files.sync_folder(server.directory)
     atomic_files.replace(copy.folder / _PLAN, text.encode(), 0o644)
     return record
@@ -101,6 +105,12 @@ def _switch(server: Server, generation: str, until: float) -> None:
 def switch_without_primary(server: Server) -> None:
     """Commit while no node is promoted. This node's job completes that, and wins the election."""
     plan = Plan(server)
+    if plan.former_owner:  # this cluster may have inherited commits that the copy lacks
+        owner = latest.read_owner(plan.copy.archive)
+        if owner is None or owner.identity != plan.former_owner:
+            raise StepError("the archive's owner has changed meanwhile, and may have added commits")
+    if plan.former.is_vacant and server.pacemaker.read().record is None:
+        server.pacemaker.claim(plan.former, None)  # `read_outcome` needs a record to change
     view, record = _require_unchanged(server, plan)
     if plan.had_primary:  # only a primary can archive the last commits, which `undo` was to have
         raise StepError("the primary has stopped meanwhile")
@@ -202,7 +212,8 @@ def _commit(server: Server, plan: Plan) -> None:
     if plan.had_primary:  # it has just archived these
         marks = server.data.glob(f"pg_wal/archive_status/{note.timeline:08X}*")
         segments += (mark.stem for mark in marks if "." not in mark.stem)
-    plan.copy.mark_for_archiver(timeline, note.format() + tail.format_note(max(segments)))
+    text = note.format() + tail.format_note(max(segments))
+    plan.copy.mark_for_archiver(timeline, text if note.timeline else "")
     view, record = _require_unchanged(server, plan)
     atomic_files.replace(plan.copy.folder / EXPECTED, record.dumps().encode(), 0o644)
     log(f"{server.resource}: replacing timeline {note.timeline} by the restored {timeline}")

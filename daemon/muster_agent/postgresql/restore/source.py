@@ -5,9 +5,11 @@ from dataclasses import dataclass
 
 from muster_agent.postgresql import timelines
 from muster_agent.postgresql.archive.catalog import Catalog
+from muster_agent.postgresql.archive.ownership import Owner
 from muster_agent.postgresql.directory import storage
+from muster_agent.postgresql.election import promotion
 from muster_agent.postgresql.programs import StepError
-from muster_agent.postgresql.restore import points, restoration, tail
+from muster_agent.postgresql.restore import latest, origination, points, restoration, tail
 from muster_agent.postgresql.restore.copies import RestoredCopy
 from muster_agent.postgresql.restore.examination import Findings
 from muster_agent.postgresql.restore.points import Target
@@ -21,7 +23,7 @@ from muster_agent.postgresql.timelines import History
 
 @dataclass(frozen=True)
 class Request:
-    """What to restore: the data of a time, or without one a point."""
+    """What to restore: the data of a time, a point, or without either all of the archive."""
 
     point: str = ""
     time: float | None = None
@@ -33,8 +35,11 @@ class Source:
     """One read of the archive, for a locked copy.
 
     Attributes:
+        record: the cluster's; a vacant one if it has none.
         current: the history of the present data.
         closed: the segment that the primary has archived just before; "" if none was asked to.
+        owner: the archive's, just before.
+        is_lost: no member has the database.
     """
 
     server: Server
@@ -44,6 +49,8 @@ class Source:
     catalog: Catalog
     current: History
     closed: str
+    owner: Owner | None
+    is_lost: bool
 
     @classmethod
     def read(
@@ -52,23 +59,31 @@ class Source:
         """Raise StepError or ArchiveError if nothing can be restored here."""
         if mount_point := storage.unmounted(server):
             raise StepError(f"{mount_point} is not mounted")
-        record, closed = read_record(server), ""
-        primary = restoration.find_primary(server, server.pacemaker.read())
+        view, closed = server.pacemaker.read(), ""
+        is_lost = origination.awaits_restore(server, view)
+        record = view.record if is_lost else read_record(server)
+        primary = restoration.find_primary(server, view)
         if primary is not None and needs_last_commits:
             if primary == server.node and (live := configuration.archive(server)):
                 live.require_own()  # a clone would wait for its archiver in vain
             closed = tail.archive_commits(server, primary, progress)
+        owner = latest.read_owner(copy.archive)
         if (catalog := copy.archive.read_catalog()) is None:
             raise StepError("the archive is empty")
-        if catalog.system_id != record.system_id:
+        record = record or Record(catalog.system_id, promotion.new_generation(server), is_new=True)
+        if catalog.system_id != record.system_id and not is_lost:
             raise StepError("the archive holds another database")
-        return cls(server, copy, progress, record, catalog, find_history(server, catalog), closed)
+        current = find_history(server, catalog)
+        return cls(server, copy, progress, record, catalog, current, closed, owner, is_lost)
 
     def build(self, request: Request) -> tuple[Preparation, Findings]:
-        """Fill the copy with a point, or with the data of a time."""
+        """Fill the copy."""
         catalog, current = self.catalog, self.current
         point, time = request.point, request.time
-        if time is None:
+        target: Target | None
+        if time is None and not point:
+            target = latest.find_target(catalog, current)
+        elif time is None:
             target = next(
                 (x for x in points.list_points(catalog, current) if x.point == point), None
             )
@@ -78,7 +93,8 @@ class Source:
             raise StepError("the archive has no backup from before that")
         # The live server has reserved, or used, the numbers in its pg_wal.
         own = timelines.read_newest(self.server.data).timeline
-        taken, end = max(self.record.last_timeline, own), self._find_tail(target)
+        taken = max(self.record.last_timeline, own, self.owner.timeline if self.owner else 0)
+        end = self._find_tail(target)
         prepared = Preparation(
             self.copy, catalog, self.progress, taken, end, request.accepts_defects
         )
@@ -106,7 +122,9 @@ class Source:
             return tail.of_replaced(catalog, current, target.timeline)
         if self.closed:
             return tail.of_primary(self.closed, current)
-        return tail.without_primary(self.server, self.record, catalog, current, target.time)
+        seen = tail.without_primary(self.server, self.record, catalog, current, target.time)
+        noted = latest.find_tail(catalog, current, self.owner)
+        return tail.Tail(noted.segment, seen.defect or noted.defect, seen.caveat)
 
 
 def find_history(server: Server, catalog: Catalog) -> History:
@@ -121,5 +139,7 @@ def find_history(server: Server, catalog: Catalog) -> History:
 def read_record(server: Server) -> Record:
     """Return the cluster's record. Raises StepError if there is none."""
     if (record := server.pacemaker.read().record) is None:
-        raise StepError("the cluster has no database yet")
+        raise StepError(
+            "the cluster has no database yet, and `muster status` shows what it waits for"
+        )
     return record

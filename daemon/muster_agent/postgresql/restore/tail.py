@@ -1,20 +1,23 @@
 """Evidence of where a timeline's WAL ends. An archive without its last segments looks complete."""
 
+import math
 import re
 from contextlib import suppress
 from dataclasses import dataclass
 
 from muster_agent.postgresql.archive.catalog import Catalog
+from muster_agent.postgresql.archive.pgbackrest import Contents
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.replication.wal_records import InvalidWalError, read_boundaries
 from muster_agent.postgresql.restore.copies import read_segment
 from muster_agent.postgresql.restore.progress import Progress
-from muster_agent.postgresql.rules import Position, Record
+from muster_agent.postgresql.rules import Position, Record, parse_lsn
 from muster_agent.postgresql.server import Server
 from muster_agent.postgresql.timelines import History, name_history, parse_timeline
 
 _NOTE = "# muster: the replaced WAL ends with {}\n"
 _CLOSE_SEGMENT = "SELECT txid_current(); SELECT pg_walfile_name(pg_switch_wal())"
+_CHECKPOINT, _TIMELINE = "Latest checkpoint location", "Latest checkpoint's TimeLineID"
 _ARCHIVING = 120.0  # seconds
 
 
@@ -72,6 +75,11 @@ def without_primary(
     if record.timeline > history.timeline:
         return Tail(defect=f"the archive lacks timeline {record.timeline}")
     first, end = read_unarchived(server, catalog, history)
+    caveat = f"the archive has every commit of {server.node}, but {record.primary} was not asked"
+    caveat = "" if record.primary == server.node else caveat
+    if end is None and moment == math.inf:  # whoever asks for the archive's end expects that
+        end = catalog.find_last_segment(history.timeline) + catalog.segment_size
+        caveat = "nothing shows whether later commits were never archived"
     if first is not None:
         defect = f"{server.node} has commits that were never archived"
         return Tail(defect=defect if first <= moment else "")
@@ -81,8 +89,18 @@ def without_primary(
         with suppress(StepError):
             if server.state(name).replayed > Position(history.timeline, end):
                 return Tail(defect=f"{name} has WAL that was never archived")
-    caveat = f"the archive has every commit of {server.node}, but {record.primary} was not asked"
-    return Tail(caveat="" if record.primary == server.node else caveat)
+    return Tail(caveat=caveat)
+
+
+def has_reached(server: Server, contents: Contents) -> bool:
+    """Return True if a stopped server's data includes the archive's last segment."""
+    control = server.control()
+    timeline, size = (int(control[x]) for x in (_TIMELINE, "Bytes per WAL segment"))
+    if (timeline, parse_lsn(control[_CHECKPOINT])) >= (contents.timeline, contents.lsn + size):
+        return True
+    last = contents.lsn // size
+    _, end = _read_after(server, History(contents.timeline), last, size)
+    return end is not None
 
 
 def read_unarchived(
@@ -92,9 +110,14 @@ def read_unarchived(
 
     The position is None if pg_wal does not reach the end of the archive.
     """
-    size, wal = catalog.segment_size, server.data / "pg_wal"
-    last = catalog.find_last_segment(history.timeline) // size
-    archived, end = (last + 1) * size, 0
+    size = catalog.segment_size
+    return _read_after(server, history, catalog.find_last_segment(history.timeline) // size, size)
+
+
+def _read_after(
+    server: Server, history: History, last: int, size: int
+) -> tuple[float | None, int | None]:
+    wal, archived, end = server.data / "pg_wal", (last + 1) * size, 0
 
     def load(number: int) -> bytes | None:
         nonlocal end

@@ -7,9 +7,10 @@ from muster_api.models import ReplicaStatus
 from muster_common.messages.cluster import replicas as messages
 from muster_common.messages.message import Problem, Severity
 from muster_common.messages.remedies import with_remedy
+from muster_common.messages.stores import postgresql
 from muster_common.messages.stores.replicas import ERRORS, REPORTS, SETTLING
 from muster_common.model.placement import INFINITY
-from muster_common.replicas.model import Copy, Replica, ReplicaSet, ReplicaState
+from muster_common.replicas.model import Copy, Replica, ReplicaSet, ReplicaState, Report
 from musterd.state.node_state import NodeState
 from musterd.state.replicas import is_settling, replica_sets, settling_seconds
 
@@ -58,6 +59,9 @@ def findings(state: NodeState) -> Iterator[Problem]:
     if state.cluster is None or not state.cluster.quorate:
         return
     for resource in replica_sets(state):
+        if problem := _needs_restore(resource):
+            yield problem
+            continue
         settling = {one.node for one in resource.replicas if is_settling(state, resource, one)}
         if not settling:
             yield from _without_replica(resource)
@@ -74,6 +78,32 @@ def findings(state: NodeState) -> Iterator[Problem]:
                 yield _NOT_CURRENT[replica.copy](
                     resource=resource.resource, node=replica.node, evidence=_evidence(replica)
                 )
+
+
+def awaiting_restore(state: NodeState) -> set[str]:
+    """Return the resources for which one finding explains why no instance is promoted."""
+    return {one.resource for one in replica_sets(state) if _needs_restore(one)}
+
+
+def _needs_restore(resource: ReplicaSet) -> Problem | None:
+    """Return the one finding on a database that no member can serve."""
+    if resource.nodes(ReplicaState.PROMOTED):
+        return None
+    reports = {one.node: x for one in resource.replicas for x in one.reports if not x.topic}
+    for node, report in reports.items():
+        if report.code == postgresql.RESTORE_AWAITED.code:
+            return _describe_report(node, report)
+    # A member that is away, or has not finished its start, may have good data.
+    is_heard = len(reports) == len(resource.replicas) > 0
+    if not is_heard or any(each.code not in postgresql.UNUSABLE for each in reports.values()):
+        return None
+    causes = (f"on {node}, {_describe_report(node, each).why}" for node, each in reports.items())
+    return postgresql.NO_SERVER_STARTS(resource=resource.resource, nodes="; ".join(causes))
+
+
+def _describe_report(node: str, report: Report) -> Problem:
+    detail = report.detail[:_DETAIL]
+    return with_remedy(REPORTS[report.code](resource=report.resource, node=node, detail=detail))
 
 
 def _without_replica(resource: ReplicaSet) -> Iterator[Problem]:
@@ -96,7 +126,7 @@ def _reported(replica: Replica, *, on_topics: bool) -> Iterator[Problem]:
         is_error = report.copy is Copy.WAITING or report.code in ERRORS
         severity = Severity.ERROR if is_error else Severity.WARNING
         if report.code in REPORTS:
-            yield with_remedy(REPORTS[report.code](**where, detail=detail)).having(severity)
+            yield _describe_report(replica.node, report).having(severity)
         elif report.copy is Copy.WAITING or (report.copy in _NOT_CURRENT and report.code):
             evidence = detail or report.code[:_DETAIL] or "its agent reports that it waits"
             yield _NOT_CURRENT[report.copy](**where, evidence=evidence)

@@ -296,6 +296,5 @@ def test_server_that_fails_without_a_primary_is_not_rewound(db):
     db.repository.keep(name_history(2), text=fork((1, 6)))
     db.outputs["journalctl"] = DAMAGE
     db.fail("pg_ctl start")
-    with pytest.raises(standby._EndedError):
-        Standby(db.server).step()
+    assert Standby(db.server).step().startswith("waiting;postgresql-data-damaged;")
     assert not db.find("pg_rewind")

@@ -22,7 +22,7 @@ def test_only_an_archive_without_any_file_is_empty(played):
     played.stanzas = []
     assert played.archive.inspect() is not None  # it has a backup
     played.stanzas, played.backups = ["muster"], []
-    assert played.archive.inspect() == Contents("7", False, 1, 5 * SIZE, 1)
+    assert played.archive.inspect() == Contents("7", False, 1, 5 * SIZE, 1, played.arrival)
     played.stanzas = []
     assert played.archive.inspect() is None
 
@@ -39,7 +39,7 @@ def test_archive_that_cannot_be_read_is_not_taken_for_empty(played, trouble):
 def test_restore_must_reach_the_last_segment_of_the_current_history(played):
     played.histories = {2: fork((1, 6)), 3: ""}
     played.segments |= {name(2, 6), name(2, 255), name(2, 256)}
-    assert played.archive.inspect() == Contents("7", True, 2, 256 * SIZE, 3)
+    assert played.archive.inspect() == Contents("7", True, 2, 256 * SIZE, 3, played.arrival)
 
 
 def test_backup_of_a_former_major_version_is_not_restored(played):

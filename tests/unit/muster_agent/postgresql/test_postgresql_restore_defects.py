@@ -1,15 +1,11 @@
 """What the examination of a restored copy refuses, with played servers."""
 
-import shutil
 from dataclasses import replace
 
 import pytest
 
 from muster_agent.postgresql import upkeep
-from muster_agent.postgresql.archive.pgbackrest import ArchiveError
 from muster_agent.postgresql.programs import StepError
-from muster_agent.postgresql.restore import latest
-from muster_agent.postgresql.restore.examination import DefectError
 from muster_agent.postgresql.rules import Position
 from muster_agent.postgresql.server import State
 from muster_agent.postgresql.timelines import Replacement
@@ -142,16 +138,6 @@ def test_proof_tells_the_age_of_the_unarchived_commits_and_changes_nothing(db):
     assert db.step("prove")["defects"]
 
 
-def test_new_cluster_can_accept_a_gap_but_no_outage(db):
-    db.repository.segments.add(name(1, 8))
-    with pytest.raises(DefectError):
-        latest.build(db.server, accepts_defects=False, say=print)
-    assert latest.build(db.server, accepts_defects=True, say=print).findings.defects
-    db.unreadable.add(name(1, 6))
-    with pytest.raises(ArchiveError):
-        latest.build(db.server, accepts_defects=True, say=print)
-
-
 @pytest.mark.parametrize("older", ["gap", "bad page"])
 @pytest.mark.parametrize(
     ("error", "may_pass"),
@@ -193,17 +179,3 @@ def test_backup_without_its_own_wal_leads_to_the_one_before(db):
     short += "recovery ended before configured recovery target was reached"
     db.replays = [(1, "FATAL:  could not locate required checkpoint record"), (1, short)]
     assert db.prepare("full-1-6")["alternative"]["id"] == BACKUP
-
-
-def test_new_node_may_use_its_whole_volume(db):
-    shutil.rmtree(db.server.directory)
-    db.repository.backups[0]["info"]["size"] = db.free - 1
-    assert not latest.build(db.server, accepts_defects=False, say=print).findings.defects
-
-
-@pytest.mark.xfail(strict=True, raises=AssertionError, reason="nothing records the end")
-def test_new_cluster_notices_the_loss_of_the_last_segment(db):
-    shutil.rmtree(db.server.directory)
-    db.record = None
-    db.repository.segments.remove(name(1, 6))
-    assert latest.build(db.server, accepts_defects=True, say=print).findings.defects

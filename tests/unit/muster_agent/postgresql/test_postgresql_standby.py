@@ -2,8 +2,6 @@
 
 import subprocess
 from dataclasses import dataclass, field, replace
-from functools import partial
-from unittest.mock import MagicMock
 
 import pytest
 
@@ -14,13 +12,12 @@ from muster_agent.postgresql.directory import storage
 from muster_agent.postgresql.pacemaker import Member, Pacemaker, View
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.replication.rebuild import Rebuild
-from muster_agent.postgresql.restore import latest
 from muster_agent.postgresql.rules import Position, Record, Voters
 from muster_agent.postgresql.server import Server, State, system_id
 from muster_agent.postgresql.settings import configuration, secret
 from muster_common.messages.stores import postgresql as messages
 
-CREATED, ARCHIVED = 5, 6
+CREATED = 5
 RECORD = Record("7", "aa", "b", Voters(("c",)), timeline=2)
 PRIMARY = State("7", True, Position(2, 900), Position(2, 900))
 
@@ -73,11 +70,6 @@ def step(node, database, monkeypatch):
             def inspect(self):
                 return given(world.archive)
 
-        def build(*_, **__):
-            data = storage.stage(node, lambda to: database(to, ARCHIVED))
-            end = Position(world.archive.timeline + 1, world.archive.lsn + 1)
-            return MagicMock(data=data, end=end, install=partial(storage.install, node, data))
-
         def copy(_rebuild, record):
             storage.install(node, storage.stage(node, lambda to: database(to, 7, "copied")), record)
             return "copying"
@@ -90,7 +82,6 @@ def step(node, database, monkeypatch):
         archive = None if world.archive is False else Archive()
         monkeypatch.setattr(configuration, "archive", lambda _: archive)
         monkeypatch.setattr(storage, "initialize", lambda _, to: database(to, CREATED))
-        monkeypatch.setattr(latest, "build", build)
         monkeypatch.setattr(Rebuild, "copy", copy)
         return [*standby.Standby(node).step().split(";"), ""][1]
 
@@ -114,6 +105,9 @@ def test_first_member_creates_the_database_of_a_new_cluster(node, step):
         (World(record=RECORD), messages.DATA_LOST),
         (World(secret={"system_identifier": "7"}), messages.DATA_LOST),
         (World(archive=Contents("7", False, 1, 0)), messages.DATA_LOST),
+        (World(archive=Contents("7", True, 1, 0)), messages.RESTORE_AWAITED),
+        (World(archive=Contents("7", True, 1, 0), is_forced=True), messages.RESTORE_AWAITED),
+        (World(archive=Contents("7", True, 1, 0), record=RECORD), messages.RESTORE_AWAITED),
         (World(secret=secret.SecretError("timeout")), messages.SECRET_FAILED),
         (World(archive=ArchiveError("denied")), messages.ARCHIVE_UNREADABLE),
         (World(is_in_maintenance=True), None),
@@ -123,14 +117,6 @@ def test_first_member_creates_the_database_of_a_new_cluster(node, step):
 def test_no_empty_database_is_created_where_one_may_exist(node, step, world, message):
     assert step(world) == (message.code if message else "")
     assert not node.data.exists()
-
-
-@pytest.mark.parametrize("record", [None, RECORD])
-def test_lost_database_is_restored_and_needs_the_last_segment(node, step, record):
-    step(world := World(record=record, archive=Contents(str(ARCHIVED), True, 3, 4096)))
-    assert system_id(node.data) == str(ARCHIVED)
-    assert world.record.floor > Position(3, 4096)
-    assert world.record.generation != RECORD.generation
 
 
 def test_node_that_has_claimed_the_record_creates_the_database_even_if_it_is_not_first(node, step):
@@ -218,7 +204,7 @@ def test_own_data_without_a_control_file_is_copied_again(node, step, database, c
     storage.set_generation(node, RECORD.generation)
     control = node.data / "global/pg_control"
     control.unlink() if content is None else control.write_bytes(content)
-    assert step(World(record=RECORD)) == messages.FOREIGN_DATA.code
+    assert step(World(record=RECORD)) == messages.DATA_DAMAGED.code
     assert (node.data / "newest").exists()
     step(World(record=RECORD, primary=PRIMARY))
     assert (node.data / "copied").exists()

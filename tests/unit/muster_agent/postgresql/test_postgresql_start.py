@@ -7,7 +7,7 @@ import pytest
 
 from muster_agent.postgresql import upkeep
 from muster_agent.postgresql.actions import Instance
-from muster_agent.postgresql.pacemaker import HOLDING, OVERRIDE, REPLICA
+from muster_agent.postgresql.pacemaker import HOLDING, NEVER, OVERRIDE, REPLICA, SCORE
 from muster_agent.postgresql.rules import Position, Record
 from muster_agent.postgresql.server import State
 from muster_agent.postgresql.settings.startup import Memory
@@ -17,7 +17,7 @@ from muster_agent.postgresql.timelines import name_history
 from muster_common.pacemaker.attributes import OPTIONS_READ, SETTINGS_STAGE
 from muster_common.postgresql import settings as postgresql_settings
 from muster_common.postgresql.options import OptionError, digest
-from played_database import BACKUP, RECORD, write_database
+from played_database import RECORD, write_database
 from played_pgbackrest import SIZE, fork, name
 
 
@@ -33,6 +33,19 @@ def step(db):
 def read_settings(db):
     lines = (db.server.run / "postgresql.conf").read_text().splitlines()
     return postgresql_settings.of_file("\n".join(x for x in lines if not x.startswith("include")))
+
+
+def test_damaged_data_without_a_primary_waits_and_is_tried_again(db):
+    db.outputs["journalctl"] = "PANIC:  could not locate a valid checkpoint record"
+    db.attributes["a"][f"{SCORE}db"] = "1000"
+    db.fail("pg_ctl start")
+    job = Standby(db.server)
+    for _ in range(2):
+        assert job.step().startswith("waiting;postgresql-data-damaged;could not locate")
+    assert (db.server.is_running, db.attributes["a"][f"{SCORE}db"]) == (False, NEVER)
+    db.pass_time(61)
+    job.step()
+    assert db.server.is_running
 
 
 def test_former_primary_starts_as_a_standby_that_may_not_archive(db):
@@ -156,78 +169,19 @@ def test_empty_database_has_checksums_and_spends_the_override(db):
     step(db)
     assert db.rows == "initdb"
     assert db.find("--data-checksums")
+    assert db.find("--lc-collate=C ")
     assert not db.attributes["a"][f"{OVERRIDE}db"]
-
-
-def test_lost_database_returns_as_a_standby_that_avoids_abandoned_timelines(db):
-    hold(db, "none", "none", "none")
-    db.repository.histories[2] = fork((1, 3))
-    step(db)
-    assert (db.rows, db.record.timeline, db.record.floor.timeline) == (BACKUP, 3, 3)
-    assert db.find("recovery_target_timeline=1")
-    step(db)
-    assert not db.server.state().is_primary
-    assert not read_settings(db)["restore_command"]
-
-
-@pytest.mark.parametrize("later", [name(1, 8), name(2, 7)], ids=["segment", "history"])
-def test_archive_that_lacks_a_file_is_restored_only_with_the_override(db, later):
-    hold(db, "none", "none", "none")
-    db.repository.segments.add(later)
-    job = Standby(db.server)
-    assert job.step().startswith("waiting;postgresql-restore-imperfect;")
-    calls = len(db.repository.calls)
-    assert job.step().startswith("waiting;postgresql-restore-imperfect;")
-    assert (db.record, db.data.exists(), len(db.repository.calls)) == (None, False, calls)
-    db.attributes["a"][f"{OVERRIDE}db"] = "true"
-    job.step()
-    assert (db.rows, db.attributes["a"][f"{OVERRIDE}db"]) == (BACKUP, None)
-
-
-@pytest.mark.parametrize("override", ["true", None])
-def test_restore_waits_for_the_end_of_an_outage_even_with_the_override(db, override):
-    hold(db, "none", "none", "none")
-    db.attributes["a"][f"{OVERRIDE}db"], db.unreadable = override, {name(1, 6)}
-    job = Standby(db.server)
-    assert job.step().startswith("waiting;postgresql-restore-failed;")
-    assert db.record is None
-    db.unreadable = set()
-    db.pass_time(60)
-    job.step()
-    assert db.rows == BACKUP
-
-
-@pytest.mark.parametrize("arrival", ["data", "record"])
-def test_restored_backup_gives_way_to_what_has_arrived_meanwhile(db, arrival):
-    def arrive():
-        if arrival == "data":
-            db.attributes["b"][f"{HOLDING}db"] = "7"
-        else:
-            db.record = RECORD
-
-    hold(db, "none", "none", "none")
-    db.before("restore --set", arrive)
-    step(db)
-    assert not db.data.exists()
-    assert db.record in {None, RECORD}
-
-
-@pytest.mark.parametrize("other", ["7", None])
-def test_override_restores_no_backup_while_a_member_may_have_the_database(db, other):
-    hold(db, "none", other, "none", record=RECORD)
-    db.attributes["a"][f"{OVERRIDE}db"] = "true"
-    step(db)
-    assert (db.record, db.data.exists()) == (RECORD, False)
 
 
 @pytest.mark.parametrize(
     "record", [RECORD, Record("7", "aa", "gone", is_new=True)], ids=["lost", "new"]
 )
-def test_only_the_first_member_restores_a_lost_database(db, record):
+def test_only_the_first_member_looks_for_a_lost_database(db, record):
     hold(db, "none", "none", "none", record=record)
     db.attributes["0"] = db.attributes["b"]
-    step(db)
-    assert db.record == record
+    (db.server.run / "pgbackrest.conf").unlink()  # a restore on this node would need it
+    assert (step(db), db.record, db.repository.calls) == ("copying", record, [])
+    assert (db.server.run / "pgbackrest.conf").exists()
 
 
 def test_data_that_attrd_has_not_published_yet_is_not_replaced(db, monkeypatch):
@@ -236,6 +190,28 @@ def test_data_that_attrd_has_not_published_yet_is_not_replaced(db, monkeypatch):
     monkeypatch.setattr(type(db.server.pacemaker), "publish", lambda *_: None)
     step(db)
     assert (db.rows, db.record) == ("present", None)
+
+
+@pytest.mark.parametrize("held", ["none", "7"], ids=["created", "imported"])
+def test_version_whose_wal_is_unknown_gets_no_database(db, held):
+    def upgrade():
+        (db.server.directory / ("data" if held == "7" else "staging") / "PG_VERSION").write_text(
+            "20"
+        )
+
+    hold(db, held, "none", "none")
+    db.repository.stanzas, db.repository.backups = [], []
+    upgrade() if held == "7" else db.before("initdb has ended", upgrade)
+    job = Standby(db.server)
+    for _ in range(2):
+        assert job.step().startswith("waiting;postgresql-version-unknown;")
+    assert (db.record, len(db.find("initdb has ended"))) == (None, held == "none")
+
+
+def test_running_cluster_starts_a_version_whose_wal_is_unknown(db):
+    (db.data / "PG_VERSION").write_text("20")
+    step(db)
+    assert db.server.is_running
 
 
 def test_node_without_data_imports_nothing(db):

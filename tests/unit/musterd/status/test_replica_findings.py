@@ -342,3 +342,32 @@ def test_first_backup_that_never_ends_raises_the_alarm(cluster, hours, label, co
     cluster.see(PAF, a=1001, b=1000, attributes=attributes)
     status = json.loads(json.dumps(asdict(status_of(replace(cluster.state, formed=True), WALL))))
     assert health.sample(status)["BackupProblems"] == count
+
+
+def see_reports(cluster, **reports):
+    attributes = {node: {"muster-replica-db": text} for node, text in reports.items()}
+    cluster.see(PAF, "", a=NEVER, b=NEVER, c=NEVER, attributes=attributes)
+
+
+def test_lost_database_has_one_finding(cluster):
+    awaited = "waiting;postgresql-restore-awaited;the archive has nothing after noon"
+    see_reports(cluster, a="copying", b=awaited, c=awaited)
+    [problem] = cluster.problems
+    assert ("noon" in problem.why, "muster data restore db" in problem.fix) == (True, True)
+
+
+def test_database_that_no_member_can_start_has_one_finding_and_no_unpromoted_server(cluster):
+    damaged = "waiting;postgresql-data-damaged;pg_wal lacks the last checkpoint"
+    see_reports(cluster, a=damaged, b=damaged, c="waiting;postgresql-data-incomplete;")
+    [problem] = cluster.problems
+    assert "muster data restore db`. That loses the commits" in problem.fix
+    formed = status_of(cluster.state, WALL).findings
+    assert [one.code for one in formed if " db " in f" {one.what} "] == [problem.code]
+    screen = "\n".join(status_view.status(cluster.document, Screen(WALL, width=100)))
+    assert ("Unpromoted" in screen, screen.count("Waiting")) == (False, 3)
+
+
+def test_no_restore_is_advised_while_a_member_may_have_good_data(cluster):
+    damaged = "waiting;postgresql-data-damaged;pg_wal lacks the last checkpoint"
+    see_reports(cluster, a=damaged, b=damaged, c="copying")
+    assert cluster.findings == {"postgresql-data-damaged": "error", **COPYING}
