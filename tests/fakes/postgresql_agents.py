@@ -196,7 +196,6 @@ def agents(members, monkeypatch):
     monkeypatch.setattr(startup, "start", start)
     monkeypatch.setattr(configuration, "write_certificates", lambda _: None)
     monkeypatch.setattr(primary, "provide_login", lambda *_: None)
-    monkeypatch.setattr(primary, "renew_authority", lambda *_: None)
     monkeypatch.setattr(overrides, "run", lambda *_: math.inf)  # tests tune with ALTER SYSTEM
     monkeypatch.setattr(tuning.Tuning, "run", lambda _: math.inf)
     monkeypatch.setattr(upkeep, "run", lambda *_, **__: math.inf)

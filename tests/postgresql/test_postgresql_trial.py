@@ -217,7 +217,8 @@ def test_upgrade_restarts_nothing_and_the_next_change_does(members, monkeypatch)
     )
     Tuning(server, {}).run()
     assert (stages[-1].split()[1], turns) == (Stage.DIFFERS, [])
-    server.query("ALTER SYSTEM SET max_files_per_process = 999")  # not the agent's to restart for
+    with (server.data / "postgresql.auto.conf").open("a") as file:
+        file.write("max_files_per_process = 999\n")  # not the agent's to restart for
     Tuning(having(server, settings={"max_connections": "7", "work_mem": "6MB"}), {}).run()
     assert turns == [("max_connections", True)]
     assert server.query("SHOW work_mem") == [["6MB"]]

@@ -5,6 +5,7 @@ import math
 import secrets
 from collections.abc import Mapping
 from dataclasses import replace
+from typing import Any
 
 from muster_agent.postgresql import rules, scores
 from muster_agent.postgresql.archive import archiving
@@ -175,8 +176,9 @@ def back_up(server: Server) -> bool:
         return False
     problem = ""
     try:
-        provide_login(server, view, view.record)
-        renew_authority(server, view)
+        stored = provide_login(server, view, view.record)
+        if stored and _with_authority(server, stored) != stored:
+            renew_authority(server, view)
     except (secret.SecretError, StepError) as failed:
         problem = report("current", messages.SECRET_FAILED, failed)
     problem = archiving.maintain(server, view) or problem
@@ -184,18 +186,17 @@ def back_up(server: Server) -> bool:
     return not problem
 
 
-def provide_login(server: Server, view: View, record: Record) -> None:
-    """Complete the secret, and create the role and the database that it names."""
+def provide_login(server: Server, view: View, record: Record) -> dict[str, Any]:
+    """Complete and return the secret, and create the role and the database that it names."""
     if not (name := secret_name(server.options.secret_id, view.cluster, server.resource)):
-        return
+        return {}
     stored = secret.read(name)
     defaults = {"engine": "postgres", "username": "app", "password": secrets.token_urlsafe(24)}
     value = defaults | (stored or {}) | {"system_identifier": record.system_id}
     value = {"dbname": value["username"], "port": server.options.port} | value
-    if stored is None:
-        secret.create(name, _with_authority(server, value))
-    elif value != stored:
-        secret.update(name, _with_authority(server, value))
+    if value != stored:
+        value = _with_authority(server, value)
+        (secret.create if stored is None else secret.update)(name, value)
     login = {key: str(value[key]) for key in ("username", "password", "dbname")}
     if login["username"] in {USER, ROLE} or not all(
         each and each.isprintable() for each in login.values()
@@ -208,17 +209,18 @@ def provide_login(server: Server, view: View, record: Record) -> None:
         server.query(_UNTRACKED + _format_login(login | {"password": verifier}), timeout=60)
         server.markers.write_memo(Memo.LOGIN, digest)
     application.provide(server, view, login["username"], login["dbname"])
+    return value
 
 
 def renew_authority(server: Server, view: View) -> None:
-    """Keep the secret's certificate current. Unlike the login, no commit waits for that."""
+    """Update the secret's certificate. It reads again: the owner may have edited it meanwhile."""
     name = secret_name(server.options.secret_id, view.cluster, server.resource)
-    stored = secret.read(name) if name else None
+    stored = secret.read(name)
     if stored is not None and (value := _with_authority(server, stored)) != stored:
         secret.update(name, value)
 
 
-def _with_authority(server: Server, value: Mapping[str, object]) -> Mapping[str, object]:
+def _with_authority(server: Server, value: dict[str, Any]) -> dict[str, Any]:
     certificate = configuration.choose_authority(server, value.get(_AUTHORITY))
     return {**value, _AUTHORITY: certificate} if certificate else value
 

@@ -28,6 +28,7 @@ from muster_spec.spec.schema import Spec
 SERVICE = "high-availability"  # firewalld's own: pcsd, corosync, pacemaker_remote, dlm
 PEER_PORT = 7224
 _SETTLED = "firewalld-databases.json"  # resource -> the ports that it has had, the latest last
+_NAMED_RULE = "rule/service[@name='postgresql']"
 _TIMEOUT = 60.0  # seconds; firewall-cmd is a Python program that waits for the daemon
 _ASK = 15.0  # seconds; typically a few milliseconds over D-Bus
 _NAME, _PATH = "org.fedoraproject.FirewallD1", "/org/fedoraproject/FirewallD1"
@@ -51,6 +52,7 @@ def closed_to_databases(found: Snapshot, spec: Spec | None) -> list[tuple[str, i
 
     A port is opened to all sources, and an owner may have limited those. So it is opened only
     once: for a new node or database, or in a zone in which the database's former port is open.
+    A node that comes with such a limit, from its image or user data, keeps it.
 
     Raises:
         HelperError: firewalld does not respond.
@@ -98,8 +100,19 @@ def _is_in_cluster(found: Snapshot) -> bool:
 
 def _find_closed(host: Host, port: int, former: list[int]) -> list[str]:
     """Return the zones that lack a port, except those that lack its predecessor too."""
-    zones = (zone for zone in _zones(host) if not _has_port(host, zone, port))
-    return [zone for zone in zones if not former or _has_port(host, zone, former[-1])]
+    every = _zones(host)
+    zones = [zone for zone in every if not _has_port(host, zone, port)]
+    if former:
+        return [zone for zone in zones if _has_port(host, zone, former[-1])]
+    # muster opens the interface's zone first, so only an owner opens just the subnet's.
+    is_limited = every[0] in zones and zones != every
+    return [] if is_limited or any(_has_rule(host, zone, port) for zone in zones) else zones
+
+
+def _has_rule(host: Host, zone: str, port: int) -> bool:
+    """Return True if a permanent rich rule decides who may reach a port."""
+    named = port == postgresql_options.PORT and _find_permanent(host, zone, _NAMED_RULE)
+    return bool(named) or _covers(_find_permanent(host, zone, "rule/port[@protocol='tcp']"), port)
 
 
 def admit(host: Host, zone: str) -> None:
@@ -169,7 +182,10 @@ def _has_port(host: Host, zone: str, port: int) -> bool:
     if _call_firewalld(host, "zone", "queryPort", "sss", zone, str(port), "tcp") != ["true"]:
         return False
     # firewalld adds no entry for a port in an open range, and may merge adjacent ones.
-    entries = _find_permanent(host, zone, "port[@protocol='tcp']")
+    return _covers(_find_permanent(host, zone, "port[@protocol='tcp']"), port)
+
+
+def _covers(entries: list[ElementTree.Element], port: int) -> bool:
     ranges = (re.fullmatch("([0-9]+)(?:-([0-9]+))?", each.get("port", "")) for each in entries)
     return any(int(each[1]) <= port <= int(each[2] or each[1]) for each in ranges if each)
 

@@ -5,14 +5,18 @@ import time
 import pytest
 
 from kinds.databases import POSTGRESQL_IN_CI
-from postgresql import DIRECTORY, block_stream, journal, sh
+from muster_common.messages.stores.postgresql_settings import COMMITS_DISCARDED
+from postgresql import DIRECTORY, assert_safe_defaults, block_stream, journal, sh
 
 pytestmark = [pytest.mark.lab, pytest.mark.kind(POSTGRESQL_IN_CI)]
 
 PREFER = """<rsc_location id="prefer" rsc="db-clone" role="Promoted" score="500" node="{}"/>"""
 
 
-def test_after_a_power_cut_the_successor_catches_up_and_the_former_primary_is_rewound(db, commits):
+def test_after_a_power_cut_the_successor_catches_up_and_the_former_primary_is_rewound(
+    cluster, db, commits
+):
+    assert_safe_defaults(db)
     lost, began = db.primary(), time.time()
     behind, ahead = db.others(lost)
     block_stream(db, behind, lost)
@@ -30,3 +34,5 @@ def test_after_a_power_cut_the_successor_catches_up_and_the_former_primary_is_re
     assert "copying the database" not in journal(db, lost, began)
     assert db.psql(lost, "select to_regclass('unacknowledged')") == ""
     assert sh(db, lost, f"ls {DIRECTORY}/replaced-*/0*")
+    assert_safe_defaults(db)
+    db.until(lambda: COMMITS_DISCARDED.code in cluster.codes(behind), "status reports the rewind")

@@ -9,7 +9,7 @@ import pytest
 from guides import fill, read_recipe
 from kinds.databases import POSTGRESQL
 from muster_cli import allow_workstation
-from postgresql import DIRECTORY, sh
+from postgresql import DIRECTORY, assert_safe_defaults, sh
 from replication import await_backup
 from workstation import Workstation
 
@@ -120,6 +120,18 @@ def restore_through_an_outage(db, owner):
     owner.sql("drop table orders")
 
 
+def find_password(cluster, db, owner):
+    """Return the files that have it: of the data, which snapshots copy, the log and a report."""
+    folder = "/root/search"
+    cluster.defer(cluster.everywhere, f"rm -rf {folder}")
+    cluster.everywhere(f"mkdir {folder}; journalctl --output=cat >{folder}/journal")
+    views = "select * from pg_stat_activity, pg_authid"
+    cluster.run(owner.primary, f"cat >{folder}/views", owner.sql(views))
+    sh(db, owner.primary, f"cd {folder}; muster report --output r.tar.gz; tar -xf r.tar.gz")
+    search = f"grep -rlsF -D skip -f - {DIRECTORY} /run/muster-postgresql {folder} || true"
+    return " ".join(cluster.everywhere(search, db.login()["password"])).split()
+
+
 def delete_replaced_data(db, owner):
     sh(db, owner.primary, "muster data cleanup --yes")
     printed = " ".join(owner.run("data", "cleanup", "--replaced", "--yes").split())
@@ -137,4 +149,6 @@ def test_live_data_is_left_alone_until_a_restore_switches_to_the_wanted_rows(clu
     cancel(db, owner)
     assert sh(db, owner.primary, checksums) == live
     restore_through_an_outage(db, owner)
+    assert_safe_defaults(db)
+    assert find_password(cluster, db, owner) == []
     delete_replaced_data(db, owner)

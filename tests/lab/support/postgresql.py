@@ -154,8 +154,8 @@ class Database:
         assert seen[-1] is not None
         return seen[-1]
 
-    def login(self) -> dict[str, str]:
-        """Return the application's login in libpq's terms, once its secret has one."""
+    def secret(self) -> dict[str, str]:
+        """Return the database's secret, once it has the login."""
         secret: dict[str, str] = {}
 
         def stored() -> bool:
@@ -165,6 +165,11 @@ class Database:
             return "password" in secret
 
         self.until(stored, "the secret has the login")
+        return secret
+
+    def login(self) -> dict[str, str]:
+        """Return the application's login in libpq's terms."""
+        secret = self.secret()
         return {"user": secret["username"], **{key: secret[key] for key in ("password", "dbname")}}
 
     @contextmanager
@@ -193,6 +198,22 @@ class Database:
 def sh(db: Database, node: Node, script: str, *, check: bool = True) -> str:
     """Return the output of a shell script on a node."""
     return db.lab.run(node.instance_id, "sh", "-ec", script, check=check).stdout.strip()
+
+
+def assert_safe_defaults(db: Database) -> None:
+    """Assert that no node takes ALTER SYSTEM, and that the address needs TLS and is verifiable."""
+    local = "cd /; runuser -u postgres -- psql -X --host=/var/run/postgresql --port=5432"
+    for node in db.nodes:
+        said = sh(db, node, f"{local} -c 'alter system set fsync = off' 2>&1 || true")
+        assert "Permission denied" in said or "not allowed" in said, said
+    secret, client = db.secret(), db.nodes[0].instance_id
+    target = f"host={db.address} port=5432 user={secret['username']} dbname={secret['dbname']}"
+    script = 'read -r PGPASSWORD; export PGPASSWORD; cat >/run/root.crt; psql -XAtw "$0" -c "$1"'
+    for mode, expected in (("disable", "no pg_hba.conf entry"), ("verify-ca", "admitted")):
+        words = (f"{target} sslmode={mode} sslrootcert=/run/root.crt", "select 'admitted'")
+        given = f"{secret['password']}\n{secret['ca_certificate']}"
+        done = db.lab.run(client, "sh", "-c", script, *words, stdin=given, check=False)
+        assert expected in done.stdout + done.stderr, done.stderr
 
 
 def journal(db: Database, node: Node, since: float) -> str:

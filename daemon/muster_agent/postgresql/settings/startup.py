@@ -202,9 +202,6 @@ def prepare_new_database(server: Server, data: Path) -> None:
             output(as_postgres(single, 120))
 
 
-lower_initial_limits = prepare_new_database
-
-
 def remember(server: Server, **changes: Any) -> Memory:
     """Update the node's memory, and return it."""
     memory = replace(Memory.load(server.directory), **changes)

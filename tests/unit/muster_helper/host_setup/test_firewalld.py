@@ -122,6 +122,30 @@ def test_port_of_musters_database_is_opened_on_a_new_node(node, firewalld, datab
     assert list_opened(node, firewalld) == ports
 
 
+@pytest.mark.parametrize(
+    ("element", "ports"),
+    [
+        ('<port port="5432" protocol="tcp"/>', set()),
+        ('<service name="postgresql"/>', set()),
+        ('<port port="22" protocol="tcp"/>', {"5432/tcp"}),
+    ],
+)
+def test_new_node_keeps_a_rich_rule_that_limits_the_port(node, firewalld, element, ports):
+    add_database(node)
+    zone = node.root / "etc/firewalld/zones/public.xml"
+    rule = f'<rule family="ipv4"><source address="10.0.0.0/16"/>{element}<accept/></rule>'
+    zone.write_text(zone.read_text().replace("</zone>", f"{rule}</zone>"))
+    assert list_opened(node, firewalld) == ports
+
+
+def test_new_node_keeps_a_port_that_is_open_only_in_the_zone_of_its_subnet(node, firewalld):
+    add_database(node)
+    firewalld.bound = {"vpc": {"sources": ["10.0.0.0/16"]}}
+    for scope in ([], ["--permanent"]):
+        firewalld.command(["--quiet", *scope, "--zone=vpc", "--add-port=5432/tcp"])
+    assert list_opened(node, firewalld) == set()
+
+
 @pytest.mark.parametrize("files", [{}, {"conf": ""}], ids=["member", "remote"])
 def test_closed_port_of_an_upgraded_node_stays_closed(node, firewalld, files):
     add_database(node, options="port = 5432")
