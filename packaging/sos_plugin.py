@@ -22,7 +22,6 @@ class Muster(Plugin, RedHatPlugin, DebianPlugin, UbuntuPlugin):  # type: ignore[
         self.add_cmd_output(
             [
                 "muster status",
-                "muster config",
                 "muster history",
                 "muster report --from 3d --output " + archive,
             ]

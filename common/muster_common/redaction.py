@@ -3,13 +3,13 @@
 Neither the spec nor the CIB should hold a password, and validation rejects one in the spec. But a
 manually created resource may have one, a spec can be read before it is rejected, and an agent's
 error may echo its input. OCF metadata marks no parameter as secret, so secrets are recognized by
-name.
+name. Those without a name are hidden by their position: in an alert, and in a health check.
 """
 
 import re
 import shlex
-from collections.abc import Iterable
-from functools import lru_cache
+from collections.abc import Callable, Container, Iterable
+from functools import lru_cache, partial
 from itertools import pairwise
 from typing import Any
 
@@ -101,6 +101,29 @@ _PASSWORD_OF_CLIENT = re.compile(
 _HEADER = re.compile(r"""(?:-H|--header)[ =]?['"](?P<name>[\w-]{1,64}):[^'"$`]+['"]""")
 # `muster spec` packs the whole spec into a node attribute, after its digest (zlib, base64).
 _PACKED_NAME, _PACKED = "muster-spec", re.compile(r"(?<=[0-9a-f]{64} )eJ[\w+/=]*")
+_URL = re.compile(
+    r"""(?<![\w+.-]) (?P<scheme>[a-z][\w+.-]{0,15}://) (?P<login>[^\s/?#"<>`]{0,512}@)?
+        (?P<host>(?:\[[\w:.]{2,64}\]|[\w.-]*)(?::\d{1,5}(?!\w))?) (?P<rest>[^\s"<>`\\]*)""",
+    re.VERBOSE | re.IGNORECASE,
+)
+_WEB = {"http://", "https://"}
+_WITHOUT_SCHEME = re.compile(r"(?!aws\.partner/)[\w-]+\.[\w.:-]+(?=[/?])")  # not an event bus
+_ABOUT_RECIPIENT = re.compile(r"recipient[^\n]*", re.IGNORECASE)
+# A word as `shlex.quote` writes it, or `name="value"`; it may be cut off. Any other double quote
+# ends it, because that belongs to the log line around it.
+_SHELL_TEXT = r"""(?:'[^'\n]*'?|\\?"'\\?"|(?<==)"[^"\n]*"?|\\[^"\n]|[^\s'"`\\])*"""
+_CHECK = re.compile(
+    rf"""(?<=") (?:health|--probe)= (?:[^"\\\n]|\\.)*
+       | (?<![\w.#-]) (?='?(?:health|--probe)=) {_SHELL_TEXT}""",
+    re.VERBOSE,
+)
+_PROGRAM = re.compile(r"[\w./+-]+(?=\s|$)")
+_ALERT_COMMAND = re.compile(r"\balert (?:create|update|recipient add|recipient update) [^\n`]*")
+_ALERT_OPTION = re.compile(rf"(?<=\s)(?='?(?P<name>[\w-]+)=){_SHELL_TEXT}")
+_PLAIN_OF_ALERT = {"id", "path", "kinds", "timeout", "timestamp-format"}
+_PLAIN_RECIPIENT = re.compile(r"(?:arn:aws|/)\S*|https?://.*|default")
+_RUN = re.compile(r"[A-Za-z0-9]{6,}")
+_ORDINARY = re.compile(r"[A-Za-z][a-z]{,10}|[A-Z]{,11}|[0-9]{,11}")
 _ENTITIES = (
     *(("&", "&amp;"), ("<", "&lt;"), (">", "&gt;"), ('"', "&quot;"), ("'", "&apos;")),
     *(("\t", "&#9;"), ("\t", "&#09;"), ("\n", "&#10;")),
@@ -135,7 +158,7 @@ def redact_value(name: str, value: str) -> str:
 
 def logged(name: str, text: str) -> str:
     """Return a redacted field of a log line or an event: see `redact`."""
-    return _shown(name, text, 0)
+    return _shown(name, _by_position(text), 0)
 
 
 def _hides(name: str, value: str) -> bool:
@@ -150,7 +173,111 @@ def _shown(name: str, value: str, depth: int) -> str:
 
 def redact(text: str) -> str:
     """Return a text without the secrets in its `name=value` pairs, options and URLs."""
-    return _redact(text, 0)
+    return _redact(_by_position(text), 0)
+
+
+def names_secret(text: str) -> bool:
+    """Return True if a text surely has a secret; what is hidden by position only may be one."""
+    return _redact(text, 0) != text
+
+
+def redact_urls(text: str, kept_hosts: Container[str] = (), *, only_web: bool = False) -> str:
+    """Return a text with only the scheme and the host of each URL.
+
+    Another scheme than HTTP may have its secret in the host's place, and loses that too; with
+    `only_web` it loses only its login.
+    """
+
+    def shorten(url: re.Match[str]) -> str:
+        scheme, host, rest = url["scheme"], url["host"], url["rest"]
+        start = f"{scheme}{f'{HIDDEN}@' if url['login'] else ''}{host}"
+        is_web = scheme.lower() in _WEB
+        if host in kept_hosts or (only_web and not is_web):
+            return start + rest
+        after = rest.rpartition(HIDDEN)[2]
+        punctuation = after[len(after.rstrip("'),.:;")) :]  # of the sentence around it
+        if not is_web:
+            return f"{scheme}{HIDDEN}{punctuation}"
+        if rest.removesuffix(punctuation) in {"", "/"}:
+            return start + rest
+        return f"{start}/{HIDDEN}{punctuation}"
+
+    return _URL.sub(shorten, text) if "://" in text else text
+
+
+def redact_recipient(value: str) -> str:
+    """Return an alert's recipient without what follows the host of a URL."""
+    host = _WITHOUT_SCHEME.match(value)
+    url = _URL.match(value)
+    if url and url.end() < len(value):  # it has a character that would end it in a text
+        value = f"{url[0]}/{HIDDEN}"
+    return f"{host[0]}/{HIDDEN}" if host else redact_urls(value)
+
+
+def redact_alert_value(name: str, value: str) -> str:
+    """Return an alert's option, or its recipient (`value`), unless it could be a program's key."""
+    if name == "value" and _PLAIN_RECIPIENT.fullmatch(value):
+        return redact_recipient(value)
+    return value if name in _PLAIN_OF_ALERT or not value else HIDDEN
+
+
+def redact_alert_commands(text: str, hide: Callable[[str, str], str]) -> str:
+    """Return a text with `hide(name, value)` for each value of its `pcs alert` commands."""
+
+    def hide_option(found: re.Match[str]) -> str:
+        return _requoted(found[0], partial(hide, found["name"]))
+
+    return _ALERT_COMMAND.sub(lambda line: _ALERT_OPTION.sub(hide_option, line[0]), text)
+
+
+def redact_check(check: str) -> str:
+    """Return a health check without a command's arguments, or a URL's login and query."""
+    check = check.strip()
+    if url := _URL.match(check):
+        path = re.split(r"[?#]", check[url.start("rest") :], maxsplit=1)
+        start = f"{url['scheme']}{f'{HIDDEN}@' if url['login'] else ''}{url['host']}"
+        return f"{start}{path[0]}{f'?{HIDDEN}' if path[1:] else ''}"
+    program = _PROGRAM.match(check)
+    if not check or (program and program[0] == check):
+        return check
+    return f"{program[0]} {HIDDEN}" if program else HIDDEN
+
+
+def list_random_words(text: str) -> set[str]:
+    """Return the words of a text that are too long or too mixed to be ordinary ones."""
+    return {word for word in _RUN.findall(text) if not _ORDINARY.fullmatch(word)}
+
+
+def redact_echo(output: str, *given: str) -> str:
+    """Return a program's output without the random words of the values that it was given."""
+    for word in sorted(list_random_words(" ".join(given)), key=len, reverse=True):
+        output = output.replace(word, HIDDEN)
+    return output
+
+
+def _by_position(text: str) -> str:
+    """Hide what a quoted command or an error says of alerts and health checks."""
+    if "alert " in text:
+        text = redact_alert_commands(text, _without_random_value)
+    if "://" in text:
+        text = _ABOUT_RECIPIENT.sub(lambda line: redact_urls(line[0]), text)
+    return _CHECK.sub(_check, text) if "health=" in text or "--probe=" in text else text
+
+
+def _without_random_value(name: str, value: str) -> str:
+    """Keep ordinary words, such as an email address: a drift's fix should run as it is printed."""
+    is_ordinary = "://" not in value and not list_random_words(value)
+    return value if is_ordinary else redact_alert_value(name, value)
+
+
+def _check(found: re.Match[str]) -> str:
+    return _requoted(found[0], redact_check)
+
+
+def _requoted(word: str, hide: Callable[[str], str]) -> str:
+    """Return a shell's `name=value` word with `hide` applied to its value."""
+    name, _, value = re.sub("['\"]", "", word).partition("=")
+    return word if hide(value) == value else _quoted(f"{name}={hide(value)}")
 
 
 def _redact(text: str, depth: int) -> str:
@@ -233,7 +360,8 @@ def _tag(tag: str) -> str:
         quote, value = found["quote"], found["value"]
         for sign, entity in reversed(_ENTITIES):
             value = value.replace(entity, sign)
-        redacted = redact_value(name, value)
+        is_recipient = name == "value" and tag.startswith("<recipient ")
+        redacted = redact_value(name, redact_recipient(value) if is_recipient else value)
         if redacted == value:
             return found[0]
         for sign, entity in _ENTITIES:
@@ -249,15 +377,20 @@ def command_line(argv: Iterable[str]) -> str:
     `(hidden)` is never quoted, even within a value: the shell rejects its parentheses, so the
     command cannot run and store it in place of the secret.
     """
-    words = []
+    words, is_alert = [], False
     for before, word in pairwise(("", *argv)):
+        is_alert = is_alert or (before == "alert" and word in {"create", "update", "recipient"})
         name, sign, value = word.partition("=")
         if not sign or not re.fullmatch(r"[\w.-]+", name):
             name, sign, value = "", "", word
-        redacted = redact_value(name or _option_name(before), value)
-        pieces = f"{name}{sign}{redacted}".split(HIDDEN) if redacted != value else [word]
-        words.append(HIDDEN.join(each and shlex.quote(each) for each in pieces) or "''")
+        shown = redact_recipient(value) if is_alert else value
+        redacted = redact_value(name or _option_name(before), shown)
+        words.append(_quoted(f"{name}{sign}{redacted}") if redacted != value else shlex.quote(word))
     return " ".join(words)
+
+
+def _quoted(word: str) -> str:
+    return HIDDEN.join(each and shlex.quote(each) for each in word.split(HIDDEN))
 
 
 def _option_name(word: object) -> str:
@@ -265,23 +398,25 @@ def _option_name(word: object) -> str:
     return word.lstrip("-") if isinstance(word, str) and re.fullmatch(r"--?[\w-]+", word) else ""
 
 
-def tree(value: Any, name: str = "") -> Any:
+def tree(value: Any, name: str = "", *, in_alert: bool = False) -> Any:
     """Return nested plain values, redacted.
 
     Args:
         value: a table, a list or a value.
         name: its key.
+        in_alert: whether it is a part of an `[[alert]]`.
     """
+    in_alert = in_alert or name == "alert"
     if isinstance(value, dict):
-        return {key: tree(below, key) for key, below in value.items()}
+        return {key: tree(below, key, in_alert=in_alert) for key, below in value.items()}
     if isinstance(value, list):
         return [
-            tree(each, name if is_secret(name) else _option_name(before) or name)
+            tree(each, name if is_secret(name) else _option_name(before) or name, in_alert=in_alert)
             for before, each in pairwise(("", *value))
         ]
     if isinstance(value, bool) or value is None:
         return value
-    redacted = redact_value(name, str(value))
+    redacted = redact_value(name, redact_recipient(str(value)) if in_alert else str(value))
     return value if redacted == str(value) else redacted
 
 

@@ -11,7 +11,7 @@ import tempfile
 import time
 from contextlib import suppress
 
-from muster_common.redaction import redact
+from muster_common.redaction import redact, redact_echo
 from muster_common.text import durations
 from muster_monitor.notices import Notice
 from muster_monitor.settings import Target
@@ -78,4 +78,5 @@ def run(target: Target, notice: Notice, at: float, cluster: str) -> str:
         return f"cannot run {target.program}: {error}"
     if target.recipient:
         last = last.replace(target.recipient, "RECIPIENT")  # a webhook's URL is a secret
+    last = redact_echo(last, target.recipient, *target.options.values())
     return f"{target.program} exited with {code}: {redact(last)[:_QUOTED]}" if code else ""

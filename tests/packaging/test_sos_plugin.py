@@ -37,4 +37,5 @@ def test_every_installed_command_belongs_to_muster(monkeypatch: pytest.MonkeyPat
     plugin.setup()
     verbs = {command.split()[1] for command in plugin.commands}
     assert verbs <= VERBS.keys()
+    assert not verbs & {"config", "export", "plan"}, "only the report hides a check's arguments"
     assert plugin.commands[-1].endswith(" --output /sos/muster-report.tar.gz")

@@ -16,11 +16,11 @@ from muster.errors import ClientError, UnreachableError
 from muster.history import sources as happened
 from muster.history import text as history_text
 from muster.report import archive, index, machine
+from muster.report.hiding import Hider
 from muster.report.parts import Part, Source, collect
 from muster.timeline import svg
 from muster_api.constants import Exit
 from muster_api.json_fields import Document, part, rows, text
-from muster_common.redaction import redact_output, tree
 
 EXAMPLE = """example:
   sudo muster report --from 2d
@@ -65,7 +65,7 @@ class _Report:
     """Asks musterd, the journal and the cluster, once each."""
 
     def __init__(self, context: Context) -> None:
-        self._context = context
+        self._context, self._hider = context, Hider()
         self._status: Document = {}
         self._down = ""
         self._history = happened.History([], None, [])
@@ -74,12 +74,13 @@ class _Report:
     def files(self, begin: float) -> tuple[dict[str, str], list[Part]]:
         """Return the archive's files by name, and the parts that are missing."""
         self._ask_status()
-        parts = collect([*self._sources(), *machine.sources(begin)])
+        parts = collect([*self._sources(), *machine.sources(begin)], self._hider)
         found = {one.file: one.text for one in parts if not one.why}
+        missing = [one for one in parts if one.why]
         page = index.page(
             index.Report(
-                status=_clean(self._status),
-                down=redact_output(self._down),
+                status=self._hider.hide_document(self._status),
+                down=self._hider.hide_text(self._down),
                 incidents=self._history.incidents,
                 parts=parts,
                 picture=found.get("timeline.svg", ""),
@@ -87,7 +88,7 @@ class _Report:
                 made=self._context.wall(),
             )
         )
-        return {"index.html": page, **found}, [one for one in parts if one.why]
+        return {"index.html": self._hider.hide_echoes(page), **found}, missing
 
     def _ask_status(self) -> None:
         """Ask musterd; if it is down, take the last status that it wrote."""
@@ -99,21 +100,21 @@ class _Report:
                 self._status = plain_files.document(self._context.status_file) or {}
 
     def _sources(self) -> list[Source]:
-        client = self._context.client
+        client, drawn = self._context.client, self._drawn
         return [
             Source("status.txt", "cluster status", self._status_text),
-            Source("status.json", "cluster status as JSON", lambda: _json(self._known_status())),
+            Source("status.json", "cluster status as JSON", self._status_json),
             Source("members.txt", "status as reported by each other member", self._members_text),
             Source("cloud.json", "instance metadata and EC2 data known to musterd", self._cloud),
             Source("history.txt", "failovers, fences and moves", self._history_text),
             Source("timeline.svg", "timeline of the founding", self._timeline),
             Source("events.json", "events since musterd started", self._events),
-            Source("plan.txt", "differences from the spec", _drawn(client.plan, plan.draw)),
-            Source("config.toml", "the spec, with its sources", _drawn(client.config, config.draw)),
+            Source("plan.txt", "differences from the spec", drawn(client.plan, plan.draw)),
+            Source("config.toml", "the spec, with its sources", drawn(client.config, config.draw)),
             Source(
                 "doctor.txt",
                 "checks of network, permissions and limits",
-                _drawn(
+                drawn(
                     client.preflight, lambda found, screen: doctor.draw(found, screen, every=True)
                 ),
             ),
@@ -128,13 +129,16 @@ class _Report:
 
     def _status_text(self) -> str:
         screen = Screen(self._context.wall())
-        document = _clean(self._known_status())
+        document = self._hider.hide_document(self._known_status())
         return "\n".join(status_view.status(document, screen, unreachable=self._down))
+
+    def _status_json(self) -> str:
+        return self._json(self._known_status())
 
     def _members_text(self) -> str:
         """Have musterd ask the other members; keep their answers for the page."""
         answer = self._context.client.members()
-        self._members = [_clean(one) for one in rows(answer, "members")]
+        self._members = list(map(self._hider.hide_document, rows(answer, "members")))
         screen = Screen(self._context.wall())
         lines = []
         for one in self._members:
@@ -145,7 +149,7 @@ class _Report:
 
     def _history_text(self) -> str:
         found = happened.read(self._context.client, 0.0)
-        cleaned = [one.cleaned(redact_output) for one in found.incidents]
+        cleaned = [one.cleaned(self._hider.hide_text) for one in found.incidents]
         self._history = happened.History(cleaned, found.begins, found.gaps)
         return "\n".join(history_text.draw(self._history, Screen(self._context.wall())))
 
@@ -154,13 +158,14 @@ class _Report:
         return svg.draw(drawn, title)
 
     def _events(self) -> str:
-        return "\n".join(json.dumps(tree(one)) for one in self._context.client.recorded_events())
+        events = map(self._hider.hide_document, self._context.client.recorded_events())
+        return "\n".join(map(json.dumps, events))
 
     def _cloud(self) -> str:
         """Return the parts of the status that come from instance metadata and from EC2."""
         status = self._known_status()
         keys = ("instance_id", "name", "address", "zone")
-        return _json(
+        return self._json(
             {
                 "metadata": part(status, "self"),
                 "ec2": [{key: text(one, key) for key in keys} for one in rows(status, "nodes")],
@@ -170,27 +175,11 @@ class _Report:
             }
         )
 
+    def _json(self, document: Document) -> str:
+        return json.dumps(self._hider.hide_document(document), indent=2)
 
-def _clean(document: Document) -> Document:
-    """Return a document without secrets."""
-
-    def clean(value: object) -> object:
-        if isinstance(value, dict):
-            return {key: clean(below) for key, below in value.items()}
-        if isinstance(value, list):
-            return [clean(one) for one in value]
-        return redact_output(value) if isinstance(value, str) else value
-
-    cleaned = clean(tree(dict(document)))
-    return cleaned if isinstance(cleaned, dict) else {}
-
-
-def _json(document: Document) -> str:
-    return json.dumps(_clean(document), indent=2)
-
-
-def _drawn(
-    ask: Callable[[], Document], draw: Callable[[Document, Screen], list[str]]
-) -> Callable[[], str]:
-    """Return what reads a document and draws it as text."""
-    return lambda: "\n".join(draw(_clean(ask()), Screen(0.0)))
+    def _drawn(
+        self, ask: Callable[[], Document], draw: Callable[[Document, Screen], list[str]]
+    ) -> Callable[[], str]:
+        """Return what reads a document and draws it as text."""
+        return lambda: "\n".join(draw(self._hider.hide_document(ask()), Screen(0.0)))

@@ -13,7 +13,7 @@ from muster_api.constants import SCHEMA
 from muster_api.json_fields import Document
 from muster_common.messages import drill as messages
 from muster_common.messages.message import Problem, Problems
-from muster_common.redaction import redact
+from muster_common.redaction import redact, redact_check
 
 PASSED, FAILED, INTERRUPTED, UNFINISHED = "passed", "failed", "interrupted", "unfinished"
 _ACCOUNT = re.compile(r"(arn:aws[\w-]*:[\w-]*:[\w-]*:)[0-9]{12}")
@@ -135,7 +135,7 @@ def _summary(plan: Plan, record: Record, longest: float | None) -> str:
 
 
 def _probe(plan: Plan, interval: float) -> dict[str, object]:
-    targets = list(map(clean, plan.probe.targets))
+    targets = [clean(redact_check(each)) for each in plan.probe.targets]
     return {"kind": plan.probe.kind, "targets": targets, "interval_seconds": interval}
 
 

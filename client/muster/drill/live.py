@@ -32,6 +32,7 @@ from muster_common.messages.message import Problem, Problems
 from muster_common.model.cluster import ClusterState
 from muster_common.pacemaker import cluster_state, data_request
 from muster_common.paths import COROSYNC_CONF
+from muster_common.redaction import redact_check
 from muster_common.safety import activity, local_data
 from muster_common.safety.holds import Action
 
@@ -70,7 +71,7 @@ def survey(context: Context, request: Request) -> Plan:
     made = plan.make(facts, request, service, to)
     errors = [poller.request(made.probe.kind, target) for target in made.probe.targets]
     if errors and all(errors):
-        probe = ", ".join(made.probe.targets)
+        probe = ", ".join(map(redact_check, made.probe.targets))
         raise refusal(messages.DRILL_UNREACHABLE(node=made.node, probe=probe, why=errors[0]))
     return made
 

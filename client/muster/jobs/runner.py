@@ -20,7 +20,7 @@ from muster.jobs import protocol
 from muster.jobs.protocol import Request
 from muster_api.constants import Exit
 from muster_common.pacemaker import cluster_state
-from muster_common.redaction import command_line, redact_output
+from muster_common.redaction import command_line, redact, redact_output
 
 VERBS = (
     *("plan", "apply", "standby", "unstandby", "move", "reboot", "maintenance"),
@@ -45,7 +45,7 @@ class _Stream(io.StringIO):
 
 def run(request: Request, folder: Path, path: Path) -> None:
     """Run a request in a new working directory, and append its output to a file."""
-    line = command_line(("muster", *request.words))
+    line = redact(command_line(("muster", *request.words)))
     os.environ["SUDO_USER"] = "systems-manager"  # as whom status names the author of a reboot
     syslog.openlog("muster-operate")
     syslog.syslog(f"runs {line}")

@@ -2,10 +2,10 @@
 
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from muster.errors import ClientError
-from muster_common.redaction import redact_output
+from muster.report.hiding import Hider
 
 AT_ONCE = 4  # sources that are read at the same time
 
@@ -36,13 +36,21 @@ class Part:
     fix: str = ""
 
 
-def collect(sources: Sequence[Source]) -> list[Part]:
+def collect(sources: Sequence[Source], hider: Hider) -> list[Part]:
     """Read all sources, in their order. A source that fails is a part with a `why`."""
     with ThreadPoolExecutor(AT_ONCE) as workers:
-        return list(workers.map(_part, sources))
+        parts = list(workers.map(_read, sources))
+    # JSON comes from `hide_document`; the rules for text would break its quotes.
+    parts = [_hide(x, hider.hide_text, keeps_text=x.file.endswith(".json")) for x in parts]
+    return [_hide(each, hider.hide_echoes) for each in parts]
 
 
-def _part(source: Source) -> Part:
+def _hide(part: Part, hide: Callable[[str], str], *, keeps_text: bool = False) -> Part:
+    text = part.text if keeps_text else hide(part.text)
+    return replace(part, text=text, why=hide(part.why), fix=hide(part.fix))
+
+
+def _read(source: Source) -> Part:
     try:
         text = source.read()
     except ClientError as error:
@@ -52,8 +60,8 @@ def _part(source: Source) -> Part:
         return _missing(source, str(error) or type(error).__name__)
     if not text.strip():
         return _missing(source, "it is empty")
-    return Part(source.file, source.what, redact_output(text))
+    return Part(source.file, source.what, text)
 
 
 def _missing(source: Source, why: str, fix: str = "") -> Part:
-    return Part(source.file, source.what, why=redact_output(why), fix=redact_output(fix))
+    return Part(source.file, source.what, why=why, fix=fix)

@@ -162,6 +162,14 @@ def _drain(connection: _socket.socket, deadline: float) -> None:
         return
 
 
+def _redact_output(line: str, command: str) -> str:
+    """Return a line for Pacemaker's status and log. Programs quote the arguments they reject."""
+    from muster_common.redaction import redact_echo
+
+    arguments = command.partition(" ")[2] if "=" not in command.split()[0] else command
+    return redact_echo("".join(filter(str.isprintable, line)), arguments)[:_SHOWN]
+
+
 def _run_command(command: str, timeout: float) -> None:
     # A file, because a pipe would stay open in a process that the command leaves behind.
     with open(os.memfd_create("health"), "rb") as output:
@@ -183,5 +191,5 @@ def _run_command(command: str, timeout: float) -> None:
         if code := os.waitstatus_to_exitcode(ended[1]):
             output.seek(max(0, output.seek(0, os.SEEK_END) - 4096))
             lines = output.read(4096).decode(errors="replace").strip().splitlines()
-            last = "".join(filter(str.isprintable, lines[-1]))[:_SHOWN] if lines else ""
+            last = _redact_output(lines[-1], command) if lines else ""
             raise CheckError(f"exit status {code}: {last}" if last else f"exit status {code}")

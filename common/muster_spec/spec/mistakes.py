@@ -117,7 +117,9 @@ def reason(errors: Sequence[ErrorDetails], path: Path = ()) -> str:
     if isinstance(value, dict | list) or any(redaction.is_secret(str(part)) for part in path):
         return why
     text = str(value).lower() if isinstance(value, bool) else str(value)
-    why += f" (got {redaction.redact_value('', text[: 10 * _SHOWN])[:_SHOWN]!r})"
+    shown = redaction.redact_recipient(text) if "alert" in path else text
+    shown = redaction.redact_check(shown) if path[-1:] in {("health",), ("check",)} else shown
+    why += f" (got {redaction.redact_value('', shown[: 10 * _SHOWN])[:_SHOWN]!r})"
     if odd := saved_text.typographic(text):
         return f"{why}; it contains {odd}"
     if path[:1] + path[2:] == ("shared_disk", "create", "size"):

@@ -8,6 +8,7 @@ from xml.etree.ElementTree import Element
 from muster_common.messages.message import Problem
 from muster_common.messages.tables.alerts import ALERT_RECIPIENT_INVALID, ALERT_RECIPIENT_TWICE
 from muster_common.model.config_diff import PcsCommand
+from muster_common.redaction import redact_recipient
 from muster_spec.cib.pcs import pairs
 from muster_spec.cib.tracked import Fragment, Read, Reading, read_pairs
 from muster_spec.spec.schema import Spec
@@ -93,7 +94,7 @@ def _validate(alert: Alert) -> Iterator[Problem]:
     yield from at("recipient", *_invalid_recipients(alert))
     for value, count in Counter(each.value for each in alert.recipient).items():
         if count > 1:
-            problem = ALERT_RECIPIENT_TWICE(alert=alert.id, recipient=value)
+            problem = ALERT_RECIPIENT_TWICE(alert=alert.id, recipient=redact_recipient(value))
             yield from at("recipient", problem)
 
 
@@ -106,7 +107,7 @@ def _invalid_recipients(alert: Alert) -> Iterator[Problem]:
     for value in [each.value for each in alert.recipient] or ["nobody"]:
         if value == "nobody" or not re.fullmatch(pattern, value):
             yield ALERT_RECIPIENT_INVALID(
-                alert=alert.id, path=alert.path, recipient=value, wanted=wanted
+                alert=alert.id, path=alert.path, recipient=redact_recipient(value), wanted=wanted
             )
 
 

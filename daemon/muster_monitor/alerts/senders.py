@@ -4,17 +4,21 @@ AWS is called with the instance's role. Only the standard library is required.
 """
 
 import json
+import re
 from collections.abc import Mapping
 from datetime import UTC, datetime
+from http.client import HTTPException
 from pathlib import Path
 from urllib.parse import urlencode, urlsplit
 
 from muster_common.aws import request
 from muster_common.aws.imds import Metadata
+from muster_common.redaction import HIDDEN
 from muster_monitor.alerts.event import OWN_KINDS, Event
 
 _TIMEOUT = 10.0  # seconds; Pacemaker gives an alert 30 by default
 _SUBJECT = 99  # SNS accepts fewer than 100 characters, and no control characters
+_WORD = re.compile(r"[A-Za-z0-9]{3,}")
 _FORM = {"content-type": "application/x-www-form-urlencoded; charset=utf-8"}
 
 
@@ -29,7 +33,12 @@ def webhook(event: Event, to: str) -> None:
         OSError: delivery failed.
     """
     url = Path(to).read_text(encoding="utf-8").strip() if to.startswith("/") else to
-    _post(url, json.dumps(event.document).encode(), {"content-type": "application/json"})
+    try:
+        _post(url, json.dumps(event.document).encode(), {"content-type": "application/json"})
+    except (OSError, HTTPException, ValueError) as error:  # a server's "not found" quotes the path
+        secret = set(_WORD.findall(re.sub(r"^\w+://[^/?@]*", "", url)))
+        said = _WORD.sub(lambda word: HIDDEN if word[0] in secret else word[0], str(error))
+        raise OSError(said) from None
 
 
 def sns(event: Event, to: str) -> None:

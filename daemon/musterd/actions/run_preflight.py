@@ -53,7 +53,7 @@ from musterd.state import (
     zone_layout,
 )
 from musterd.state.node_state import NodeState
-from musterd.status.subjects import units
+from musterd.status.subjects import instance_role, units
 
 _LONGEST = 12.0  # timeout in seconds of each part of the checks
 _ASKED = 2.0  # seconds the responder exchanges datagrams; the requester does until the reply
@@ -187,6 +187,9 @@ class Examiner:
             scaling_group=scaling_inputs.group_of(state),
             target_groups=await self._target_groups(state, spec),
             units=tuple(units.findings(state.cluster)) if state.cluster is not None else (),
+            guards=tuple(instance_role.list_checks(state.cluster, state.own_name))
+            if state.cluster is not None
+            else (),
         )
 
     # --- EC2 --------------------------------------------------------------------------------

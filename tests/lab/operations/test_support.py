@@ -28,6 +28,7 @@ muster backup --output /root/planted.tar.gz
 pcs resource update app fake=https://u:CANARY5@h/x passwd='1 CANARY6'
 pcs alert create id=hook path=/bin/true
 pcs alert recipient add hook value=https://u:CANARY7@h/hook
+pcs alert recipient add hook value=https://events.example.com/integration/CANARY9/enqueue
 logger --tag pcsd 'Authorization: Bearer CANARY8'
 packed=$(python3 -c 'import base64, zlib
 print(base64.b64encode(zlib.compress(open("{FILE}", "rb").read())).decode())')

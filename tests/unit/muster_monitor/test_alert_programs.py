@@ -47,8 +47,10 @@ class _Handler(BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers["content-length"]))
         headers = {name.lower(): value for name, value in self.headers.items()}
         self.server.got.append((self.path, headers, body))
-        self.send_response(self.server.statuses.pop(0) if self.server.statuses else 200)
+        self.send_response(status := self.server.statuses.pop(0) if self.server.statuses else 200)
         self.end_headers()
+        if status == 404:
+            self.wfile.write(f"Cannot POST {self.path.partition('?')[0]}".encode())
 
     def log_message(self, *_: Any) -> None:
         pass
@@ -94,6 +96,14 @@ def test_failed_delivery_is_retried(receiver: Receiver, tmp_path: Path) -> None:
     assert done.returncode == 0
     assert "503" in done.stderr
     assert len(receiver.got) == 2
+
+
+@pytest.mark.parametrize("path", ["/hooks/tulip", "/hooks/tulip?a=1", "/hooks/tulip\x7f"])
+def test_failure_does_not_quote_the_url(receiver: Receiver, path: str) -> None:
+    receiver.statuses = [404]
+    with pytest.raises(OSError, match=r"\(hidden\)") as failed:
+        senders.webhook(event.read(FENCED), receiver.url + path)
+    assert "tulip" not in str(failed.value)
 
 
 def test_only_the_wanted_kinds_are_sent(receiver: Receiver, tmp_path: Path) -> None:

@@ -13,7 +13,7 @@ from muster_common.health.checks import CHECK_AGENT, SERVICE_AGENT, Target
 from muster_common.messages import services as messages
 from muster_common.messages.message import Problem
 from muster_common.model.config_diff import Owner, Part, Place
-from muster_common.redaction import redact
+from muster_common.redaction import names_secret
 from muster_common.text import durations
 from muster_spec.cib.pcs import scalar
 from muster_spec.spec import agent_sets
@@ -113,7 +113,7 @@ def validate(resource: Resource, spec: Spec) -> Iterator[Problem]:
 
 def _mistakes(resource: Resource, health: Health, spec: Spec) -> Iterator[tuple[str, str]]:
     try:
-        if redact(text := Target(health.check).text) != text:
+        if names_secret(Target(health.check).text):
             yield "check", "the CIB must hold no secret; use a command that reads it from a file"
     except ValueError as invalid:
         yield "check", str(invalid)

@@ -21,6 +21,7 @@ from muster.cli import main as cli
 from muster.cli.context import Context
 from muster.client import journal
 from muster.report import index, machine
+from muster.report.hiding import Hider
 from muster.report.parts import Source, collect
 from muster.timeline import sources as timeline
 from muster_api.json_fields import Document
@@ -186,7 +187,7 @@ def test_a_bug_in_one_source_costs_only_that_part() -> None:
     def broken() -> str:
         raise ZeroDivisionError
 
-    first, second = collect([Source("a", "x", broken), Source("b", "x", lambda: "fine")])
+    first, second = collect([Source("a", "x", broken), Source("b", "x", lambda: "fine")], Hider())
     assert first.why
     assert (second.text, second.why) == ("fine", "")
 
