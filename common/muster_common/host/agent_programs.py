@@ -11,8 +11,6 @@ from enum import Enum, auto
 from pathlib import Path
 from typing import NamedTuple
 
-from muster_common.postgresql.options import has_archive
-
 _SYSTEM = ("usr/bin", "usr/sbin", "bin", "sbin")
 _VERSIONED = ("usr/lib/postgresql/{}/bin", "usr/pgsql-{}/bin")  # Debian's and PGDG's
 
@@ -123,7 +121,7 @@ def find_missing(root: Path, agent: str, options: Mapping[str, str]) -> Iterator
     """
     is_needed = {
         Use.ALWAYS: True,
-        Use.ARCHIVE: has_archive(options),
+        Use.ARCHIVE: options.get("archive", "") not in {"", "none"},
         Use.SELINUX: os.path.exists(root / "sys/fs/selinux/enforce"),
     }
     for name, use, *_ in DECLARED.get(agent, ()):
