@@ -41,7 +41,7 @@ def attrd(monkeypatch, tmp_path):
         own = values.setdefault(given["name"], {})
         if "query" not in given:
             own[given.get("node", "a")] = given.get("update", "")
-        lines = (f'name="n" host="{node}" value="{value}"' for node, value in own.items())
+        lines = (f'name="n" host="{node}" value="{value}"' for node, value in own.copy().items())
         return RunResult(0, "\n".join(lines), "")
 
     monkeypatch.setattr(drill_marks, "pacemaker", lambda seconds: live.Tools(update, seconds))
