@@ -33,15 +33,15 @@ def missing(goal: str, document: Document) -> list[str]:
     """Return a message for each unmet condition of a goal; none once it is reached.
 
     Args:
-        goal: "formed": this node is a member; "healthy": and musterd finds no error, and no replica
-            or load balancer lags or settles.
+        goal: "formed": this node is a member; "healthy": and musterd finds no error, no files
+            would stay behind, and no replica or load balancer lags or settles.
         document: the status.
     """
     phase = text(document, "phase")
     found = [] if phase == "formed" else [f"this node is {phase}: {text(document, 'reason')}"]
     if goal == "healthy":
         problems = rows(document, "findings")
-        found += [text(each, "what") for each in problems if text(each, "severity") == ERROR]
+        found += [text(each, "what") for each in problems if is_unhealthy(each)]
         found += [
             f"the replica of {text(each, 'resource')} on {text(each, 'node')} is "
             + (text(each, "state") if is_lagging(each) else "not confirmed yet")
@@ -54,6 +54,11 @@ def missing(goal: str, document: Document) -> list[str]:
             if flag(each, "settling")
         ]
     return found
+
+
+def is_unhealthy(finding: Document) -> bool:
+    """Return True for an error, and for the question that holds planned work until its answer."""
+    return text(finding, "severity") == ERROR or text(finding, "code") == "data-stays-behind"
 
 
 def is_lagging(replica: Document) -> bool:

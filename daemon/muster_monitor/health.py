@@ -4,7 +4,7 @@ import re
 from collections.abc import Mapping, Sequence
 
 from muster_api.constants import CLUSTER_NAME, ERROR
-from muster_api.goals import is_lagging
+from muster_api.goals import is_lagging, is_unhealthy
 from muster_api.json_fields import Document, flag, part, rows, text
 
 HEALTHY = "Healthy"
@@ -38,8 +38,9 @@ def sample(status: Document | None) -> Sample:
         return {HEALTHY: 0}
     errors = sum(text(one, "severity") == ERROR for one in rows(status, "findings"))
     lags = any(map(is_lagging, rows(status, "replicas")))
+    is_wrong = lags or any(map(is_unhealthy, rows(status, "findings")))
     found = {
-        HEALTHY: int(text(status, "phase") == "formed" and not errors and not lags),
+        HEALTHY: int(text(status, "phase") == "formed" and not is_wrong),
         "Quorate": int(flag(part(status, "cluster"), "quorate")),
         "NodesOnline": sum(flag(node, "online") for node in rows(status, "nodes")),
         "Errors": errors,

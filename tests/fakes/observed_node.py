@@ -66,6 +66,7 @@ class ObservedNode:
         self.attributes, self.commands = {}, []
         self.process, self.began, self.now = None, 0.0, 0.0
         self.is_copying = False
+        self.neighbour = None  # the process of a second service, `other`
         self.units, self.verified, self.transient = {}, [], {}
         self.restart_supervisor()
 
@@ -105,9 +106,16 @@ class ObservedNode:
         )
         self.tell(script)
 
-    def tell(self, script):
-        print(f"{script}\necho done", file=self.process.stdin, flush=True)
-        assert self.process.stdout.readline() == "done\n"
+    def start_neighbour(self, properties=""):
+        """Start the service `other` as root. It shares the `data` of `app`."""
+        self.neighbour = subprocess.Popen(["sh", "-e"], stdin=-1, stdout=-1, text=True, env={})
+        own = f"MainPID={self.neighbour.pid}\n{properties}"
+        self.configure(units={**self.units, "other.service": own})
+
+    def tell(self, script, *, is_neighbour=False):
+        process = self.neighbour if is_neighbour else self.process
+        print(f"{script}\necho done", file=process.stdin, flush=True)
+        assert process.stdout.readline() == "done\n"
 
     def stop(self):
         """Stop the service and unmount its directories, as for a failover to node `b`."""
@@ -124,6 +132,11 @@ class ObservedNode:
             self.duty.seen = Observation(0, 0, ring=ring, names={1: "a"}, status=status)
             self.duty.work(self.duty.seen)
         return {mark.directory: mark.cause for mark in parse_attributes({"a": self.attributes})}
+
+    def blame(self):
+        """Return the resource, the directory and the cause of each report."""
+        marks = parse_attributes({"a": self.attributes})
+        return sorted((mark.resource, mark.directory, mark.cause) for mark in marks)
 
     def warnings(self):
         """Return the code and the sentence of what status says about unconfirmed `data`."""
@@ -169,6 +182,7 @@ class ObservedNode:
     def _status(self):
         mounted = 0 if self.is_copying else len(self.directories)
         names = ("app", *(f"bind{index}" for index in range(mounted)))
+        names += ("other",) if self.neighbour else ()
         running = '<resource id="{}" role="Started"><node name="{}"/></resource>'
         pairs = [(key, escape(text)) for key, text in (self.attributes | self.transient).items()]
         return _STATUS.format(
@@ -183,6 +197,9 @@ class ObservedNode:
             members.append(_DIRECTORY.format(index=index, store=STORE, directory=directory))
             members.append(_MOUNT.format(id=f"bind{index}", directory=directory))
         service = f'<primitive id="app" {self.agent}/>'
+        if self.neighbour:
+            service += '<primitive id="other" class="systemd" type="other"/>'
+            members = [each.replace('value="app"', 'value="app other"') for each in members]
         return _CIB.format(members="".join(members), service=service)
 
     def _show(self, unit):

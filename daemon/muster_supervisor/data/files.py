@@ -39,6 +39,11 @@ class OpenFile(NamedTuple):
         """Whether it is read and written at any offset, as the file of a database is."""
         return self.flags & (os.O_ACCMODE | os.O_APPEND) == os.O_RDWR
 
+    @property
+    def is_synchronous(self) -> bool:
+        """Whether each write waits for the disk. O_SYNC includes this flag."""
+        return bool(self.flags & os.O_DSYNC)
+
 
 class Entry(NamedTuple):
     """A regular file that is not empty."""
@@ -47,6 +52,8 @@ class Entry(NamedTuple):
     owner: int
     modified: float
     changed: float  # its inode; a copy that keeps `modified` sets this one
+    accessed: float = 0.0
+    size: int = 0
 
     @property
     def is_original(self) -> bool:
@@ -125,6 +132,21 @@ def describe(path: str, *, by: str = "") -> Entry | None:
         return None
 
 
+def describe_any_file(folder: str) -> Entry | None:
+    """Return a directory's owner and times, as those of a file `*` in it."""
+    try:
+        status = os.lstat(NODE + folder)
+    except OSError:
+        return None
+    return Entry(f"{folder}/*", status.st_uid, status.st_mtime, status.st_ctime)
+
+
+def read_first_boot() -> float:
+    """Return when this instance first booted, or 0. Older files have come with its image."""
+    entry = describe("/etc/machine-id")
+    return entry.modified if entry else 0.0
+
+
 def describe_folder(folder: str) -> tuple[float, frozenset[str]]:
     """Return the time of a directory's last change, or 0, and its first names."""
     try:
@@ -164,12 +186,14 @@ class Walk:
 
     Attributes:
         has_skipped: a directory was too large or unreadable, so a file may have been missed.
+        empty: the directories in which the last step has found nothing.
     """
 
     def __init__(self, tops: Iterable[str]) -> None:
         self._tops = dict.fromkeys(tops)
         self._waiting = deque(self._tops)
         self.has_skipped = False
+        self.empty: list[str] = []
 
     @property
     def is_finished(self) -> bool:
@@ -178,13 +202,14 @@ class Walk:
 
     def advance(self, entries: int, admits: Callable[[str], bool]) -> Iterator[Entry]:
         """Yield the files among about so many entries, in the directories that are admitted."""
-        deadline = None
+        deadline, self.empty = None, []
         while self._waiting and entries > 0:
             folder = self._waiting.popleft()
             if not admits(folder):
                 continue
             listing = self._list(folder)
             entries -= len(listing) + 1
+            self.empty += [] if listing else [folder]
             for name, status in listing:
                 path = f"{folder.rstrip('/')}/{name}"
                 if entry := status and _as_entry(path, status):
@@ -219,7 +244,8 @@ class Walk:
 def _as_entry(path: str, status: os.stat_result) -> Entry | None:
     if not stat.S_ISREG(status.st_mode) or not status.st_size:
         return None
-    return Entry(path, status.st_uid, status.st_mtime, status.st_ctime)
+    times = status.st_mtime, status.st_ctime, status.st_atime
+    return Entry(path, status.st_uid, *times, status.st_size)
 
 
 def _read(name: str) -> str:

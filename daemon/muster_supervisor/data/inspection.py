@@ -16,11 +16,12 @@ from muster_common.host.unit_state import RESTART_FILE, State
 from muster_common.model.reports.local_data import Cause, LocalData
 from muster_common.model.reports.unit_reports import Report
 from muster_supervisor.data import files, helpers, names, rules
-from muster_supervisor.data.files import Entry, Walk
+from muster_supervisor.data.files import Entry
 from muster_supervisor.data.helpers import Helpers
 from muster_supervisor.data.layout import Layout, MountMap, ObservedService
 from muster_supervisor.data.look import Mismatch, resolve
 from muster_supervisor.data.rules import Stray
+from muster_supervisor.data.search import Search
 from muster_supervisor.data.tracker import UNIT_PROPERTIES, Sighting, Tracker
 
 DECLARED = ("/usr/libexec/muster/muster-helper", "local-directories")
@@ -59,7 +60,7 @@ class Inspector:
     def __init__(self, paths: Paths, run: Runner, node: str) -> None:
         self._paths, self._run, self._node = paths, run, node
         self._trackers: dict[str, tuple[Tracker, float]] = {}  # with the time of their refresh
-        self._sweep, self._steps = Walk(_SWEEP), 0
+        self._sweep = Search(_SWEEP_ENTRIES, _SWEEP_STEPS)
         self.ended: dict[str, Tracker] = {}
         self._spec: object = None  # the files that `_declared` comes from
         self._declared: Mapping[str, Sequence[str]] = {}
@@ -75,10 +76,10 @@ class Inspector:
             return []
         node, live = read_node(layout), processes.table()
         swept, usages = self._advance_sweep(node, layout), []
-        for tracker in self._track(services, layout):
+        for tracker in [*self._track(services, layout)]:
             name = tracker.service.resource
             others = (each for each, _ in self._trackers.values() if each is not tracker)
-            tracker.others_places = {place for each in others for place in each.places}
+            tracker.author.rivals = [each.author for each in others]
             for _ in range(2):  # the spec is read only once there is something to report
                 declared = self._declared.get(name, ())
                 tracker.verified = self._verified.get(name, ())
@@ -160,12 +161,10 @@ class Inspector:
     def _advance_sweep(self, node: MountMap, layout: Layout) -> list[Entry]:
         def admits(folder: str) -> bool:
             is_skipped = folder in _UNSWEPT or folder in layout.replicated
-            return not (is_skipped or names.is_disposable_folder(folder)) and node.is_local(folder)
+            return not (is_skipped or names.is_ignored(folder)) and node.is_local(folder)
 
-        self._steps += 1
-        if self._sweep.is_finished or self._steps > _SWEEP_STEPS:
-            self._sweep, self._steps = Walk(_SWEEP), 0
-        return [entry for entry in self._sweep.advance(_SWEEP_ENTRIES, admits) if entry.owner]
+        found = self._sweep.advance(_SWEEP, admits, names.is_disposable_folder)
+        return [entry for entry in found if entry.owner]
 
     def _judge(self, tracker: Tracker, sighting: Sighting, node: MountMap) -> Iterator[LocalData]:
         service, began = tracker.service, int(tracker.began)

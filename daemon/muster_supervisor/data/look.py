@@ -9,8 +9,10 @@ from muster_common.host import mounts
 from muster_common.host.mounts import Mount
 from muster_common.model.reports.local_data import Cause
 from muster_supervisor.data import files, names, rules
+from muster_supervisor.data.doubts import Doubt
 from muster_supervisor.data.files import Entry, OpenFile
 from muster_supervisor.data.layout import MountMap
+from muster_supervisor.data.names import Guess
 from muster_supervisor.data.rules import Stray, Weight
 
 _DESCRIPTORS = 2000  # for all processes together
@@ -36,15 +38,23 @@ class Look:
         self._descriptors = _DESCRIPTORS
         self._layers: set[str] = set()  # the node's paths of the containers' roots
         self._volumes: dict[str, str] = {}  # the node's path -> a container's
+        self._home = ""  # the main process's working directory, if that is named like a cache
         self.places: dict[str, None] = {}  # the node's paths of volumes and working directories
         self.examined: set[int] = set()  # processes
         self.on_store: set[str] = set()
         self.deleted: set[str] = set()
         self.strays: list[Stray] = []
+        self.doubts: list[Doubt] = []
         self.mismatches: dict[Mismatch, None] = {}
 
     def add_process(self, pid: int) -> None:
-        """Add the open files, the mounts and the working directory of a process."""
+        """Add the open files, the mounts and the working directory of a process.
+
+        The first must be the service's oldest.
+        """
+        cwd = files.read_link(pid, "cwd")
+        if not (self.examined or names.is_shared(cwd)) and names.guess_folder(cwd) is Guess.CACHE:
+            self._home = cwd
         self.examined.add(pid)
         key = files.read_link(pid, "ns/mnt") + files.read_link(pid, "root")
         if key not in self._views:
@@ -57,7 +67,6 @@ class Look:
         for file in opened:
             if mount := by_id.get(file.mount_id):
                 self._add_file(file, mount, pid)
-        cwd = files.read_link(pid, "cwd")
         holder = mounts.holding(view, Path(cwd))
         if not names.is_shared(cwd) and holder and (place := self._node.locate(holder, cwd)):
             self.places[place[1]] = None
@@ -72,6 +81,22 @@ class Look:
     def ignores(self, path: str) -> bool:
         """Return True below a directory that the spec declares as local."""
         return any(names.is_below_any(each, self._ignored) for each in (path, self.as_seen(path)))
+
+    def guess(self, seen_as: str) -> Guess | None:
+        """Return what a path says. Where a service works, it may keep anything, as BIND does."""
+        kind = names.guess(seen_as)
+        is_at_home = kind is Guess.CACHE and self._home
+        return names.guess(names.within(seen_as, [self._home])) if is_at_home else kind
+
+    def add(self, stray: Stray, seen_as: str, *, is_synchronous: bool = False) -> None:
+        """Add a changed file of the service, as a doubt if its path says that it could be lost."""
+        path = names.within(stray.path, self._tops) if stray.is_hidden else seen_as
+        if names.is_ignored(path):
+            return
+        if (kind := self.guess(path)) is None:
+            self.strays.append(stray)
+        elif not stray.is_hidden:
+            self.doubts.append(Doubt(stray, seen_as, kind, is_synchronous))
 
     def describe(self, entry: Entry, weight: Weight) -> Stray:
         """Return a file of the node, with the directory to report for it."""
@@ -121,9 +146,6 @@ class Look:
                 elif not file.flags & os.O_APPEND:  # otherwise it may be a rotated log
                     self.deleted.add(path)
         elif self._node.stays(holder) and name == file.path and not self.ignores(path):
-            is_hidden = names.is_below_any(path, self._tops)
-            if names.is_disposable(names.within(path, self._tops) if is_hidden else name):
-                return
             entry = files.describe(path, by=file.link)
             if entry is not None and entry.modified >= self._began:
                 weight = rules.weigh_open_file(
@@ -131,7 +153,8 @@ class Look:
                     is_updated_in_place=file.is_updated_in_place,
                     is_appended=bool(file.flags & os.O_APPEND),
                 )
-                self.strays.append(self.describe(entry, weight)._replace(writer=pid))
+                stray = self.describe(entry, weight)._replace(writer=pid)
+                self.add(stray, name, is_synchronous=file.is_synchronous)
 
 
 def resolve(path: str, node: MountMap) -> str:

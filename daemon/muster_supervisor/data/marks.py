@@ -13,7 +13,7 @@ def merge(old: LocalData | None, new: LocalData) -> LocalData:
     """Return the report for a directory in which a look has found something."""
     if old is None or (old.cause in OF_MOUNTS and new.cause is not old.cause):
         return new
-    if new.cause is old.cause:
+    if new.cause in {old.cause, Cause.KEPT}:
         return old
     is_lower = not new.is_error or (old.cause, new.cause) == (Cause.DATABASE, Cause.STORE_UNUSED)
     if old.is_error and is_lower:
@@ -42,7 +42,9 @@ def review(
     if node.is_local(mark.example) and _are_gone(mark, node, is_declared):
         return None
     if is_replaced:
-        return mark._replace(cause=Cause.LEFT_BEHIND) if mark.is_error else None
+        # Keys and settings are replaced on purpose: the service needs one node's.
+        is_settings = mark.cause is Cause.KEPT or names.is_below(mark.directory, "/etc")
+        return None if is_settings and not mark.is_error else mark._replace(cause=Cause.LEFT_BEHIND)
     return mark
 
 

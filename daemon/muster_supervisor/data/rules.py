@@ -10,10 +10,12 @@ from muster_supervisor.data import names
 class Weight(IntEnum):
     """How strongly a changed file on the node's own disk suggests that it is the service's data."""
 
-    SETTINGS = 0  # below /etc, or written by a master process only at its start
-    POSSIBLE = 1  # another program may have written it, or it may be a log
-    STATE = 2
-    DATABASE = 3  # by its name, or because the service keeps it open and updates it in place
+    KEPT = 0  # a key, or a file of an earlier run; it need not have changed
+    DOUBTED = 1  # it may be a cache or the like, or another service's
+    SETTINGS = 2  # below /etc, or written by a master process only at its start
+    POSSIBLE = 3  # another program may have written it, or it may be a log
+    STATE = 4
+    DATABASE = 5  # by its name, or because the service keeps it open and updates it in place
 
 
 class Stray(NamedTuple):
@@ -90,7 +92,7 @@ def _weigh(path: str, *, is_certain: bool) -> Weight:
 
 def needs_store(stray: Stray) -> bool:
     """Return True if `judge` depends on what the store holds."""
-    return not (stray.is_hidden or stray.weight is Weight.SETTINGS or _is_database(stray))
+    return not (stray.is_hidden or stray.weight <= Weight.SETTINGS or _is_database(stray))
 
 
 def _is_database(stray: Stray) -> bool:
@@ -105,7 +107,9 @@ def judge(stray: Stray, store: StoreUse | None) -> Cause:
         # Beside a store that is in use, a mere name may be that of an administrator's dump.
         is_dump = not _is_database(stray) and store is not None and _is_used(store, stray)
         return Cause.BESIDE if is_dump else Cause.DATABASE
-    if store is None or stray.weight is Weight.SETTINGS:
+    if stray.weight is Weight.KEPT:
+        return Cause.KEPT
+    if store is None or stray.weight <= Weight.SETTINGS:
         return Cause.BESIDE
     if stray.weight is Weight.POSSIBLE:
         return Cause.BESIDE if store.has_files else Cause.STORE_UNUSED

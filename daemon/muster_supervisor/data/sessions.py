@@ -64,14 +64,17 @@ class Sessions:
         )
 
     def may_have_written(self, entry: Entry, *, is_own_directory: bool) -> bool:
-        """Return True if nothing but a session is known to explain a changed file."""
-        if not entry.owner or entry.changed < self._elsewhere.get(entry.owner, 0) + _RECENT:
+        """Return True if a session is the best explanation of a changed file."""
+        if not entry.owner or _PROFILE.match(entry.path):
             return False
         # An upload may keep its time of modification.
         is_in_period = any(start <= entry.changed <= end for start, end in self._periods)
+        if is_in_period and is_own_directory:
+            return True
         if not (is_in_period or (is_own_directory and self._is_uncounted)):
             return False
-        return not (_PROFILE.match(entry.path) or _is_administrator(entry.owner))
+        is_elsewhere = entry.changed < self._elsewhere.get(entry.owner, 0) + _RECENT
+        return not (is_elsewhere or _is_administrator(entry.owner))
 
 
 def _is_administrator(uid: int) -> bool:

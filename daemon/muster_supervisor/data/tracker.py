@@ -5,34 +5,36 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from muster_common.host.processes import Table
+from muster_common.host.processes import Process, Table
 from muster_common.host.unit_state import State
 from muster_common.model.reports import unconfirmed
 from muster_common.model.reports.local_data import Cause
 from muster_common.model.reports.unit_reports import Report
-from muster_supervisor.data import files, helpers, names, rules
+from muster_supervisor.data import configuration, files, helpers, names, rules
+from muster_supervisor.data.authorship import Author
 from muster_supervisor.data.confirmation import Confirmation
-from muster_supervisor.data.files import Entry, Walk
+from muster_supervisor.data.doubts import Doubts
+from muster_supervisor.data.files import Entry
 from muster_supervisor.data.helpers import Helpers
 from muster_supervisor.data.hints import find_hints
 from muster_supervisor.data.layout import MountMap, ObservedService
 from muster_supervisor.data.look import Look, Mismatch, resolve
 from muster_supervisor.data.rules import StoreUse, Stray, Weight
+from muster_supervisor.data.search import Search
+from muster_supervisor.data.spools import Spools
 from muster_supervisor.data.store_survey import StoreSurvey
 from muster_supervisor.data.workers import NOBODY, Workers
 
 UNIT_PROPERTIES = (
     *("Id", "InvocationID", "MainPID", "StateDirectory", "ReadWritePaths", *helpers.PROPERTIES),
     *("InactiveExitTimestampMonotonic", "ActiveEnterTimestampMonotonic"),
-    *("ExecStartPre", "ExecStart", "ExecStartPost", "ExecStop"),
+    *("ExecStartPre", "ExecStart", "ExecStartPost", "ExecStop", *configuration.PROPERTIES),
 )
 # The bounds of one look.
 _PROCESSES, _ENTRIES, _STRAYS, _HINTS = 32, 500, 10, 40
 _SEARCH_TURNS = 20  # looks after which the search of its own directories begins again
 _LAST_STEPS = 4  # of that search, after a stop
 _HINT_TURNS = {3, 10}  # a new service may still create its directories
-_CLUE_ENTRIES = 100
-_STARTUP = 30.0  # seconds in which a master process writes its own bookkeeping
 _REWRITES, _REWRITE_PAUSE = 3, 600.0  # so many versions in so many seconds are no manual work
 
 
@@ -56,8 +58,6 @@ class Tracker:
     Attributes:
         began: its start, in seconds since 1970.
         accounts: the user ids whose files count as its own.
-        places: the directories on the node that it names or uses.
-        others_places: those of the node's other services.
         verified: the directories of its `data` in which no write need be seen.
     """
 
@@ -66,16 +66,15 @@ class Tracker:
         self.service, self.workers = service, Workers(service.resource, records)
         self.began = 0.0
         self.accounts: set[int] = set()
-        self.places: Sequence[str] = ()
-        self.others_places: Collection[str] = ()
+        self.author = Author(self.workers, has_data=bool(service.directories))
         self.verified: Collection[str] = ()
         self._hints: dict[str, None] | None = None
         self._known: dict[str, Stray] = {}  # by directory
         self._versions: dict[str, set[float]] = {}  # their paths -> recent times of modification
         self._linked: set[str] = set()  # on the store, and seen open with a name
-        self._store, self._search = StoreSurvey(), Walk(())
+        self._store, self._search = StoreSurvey(), Search(_ENTRIES, _SEARCH_TURNS)
         self._confirmations = {entry: Confirmation(entry) for entry in service.directories}
-        self._clue, self._clues = "", Walk(())
+        self._doubts, self._spools = Doubts(), Spools()
         self._is_store_due = True
         self._last: Look | None = None
         self._turn = 0
@@ -107,28 +106,27 @@ class Tracker:
         own = workers.find(live)
         if not own and (workers.is_daemon or not (workers.is_observed or self.service.directories)):
             return None
-        self.began, self.accounts = workers.began, workers.present | workers.exclusive
+        self.began, self.accounts = workers.began, self.author.accounts
         self._turn += 1
         first = self._turn * _PROCESSES % len(own) if len(own) > _PROCESSES else 0
         chosen = [*own[:1], *(own[first:] + own[:first])[: _PROCESSES - 1]]
         look = Look(node, self._resolve_directories(node), ignored, self.began)
         for process in dict.fromkeys(chosen):
             look.add_process(process.pid)
-        # Helpers keep bookkeeping open, such as a random seed. It counts once it keeps changing.
-        look.strays = [
-            x if x.writer in workers.direct else x._replace(is_indirect=True, is_unattributed=True)
-            for x in look.strays
-        ]
-        if self._hints is None or self._turn in _HINT_TURNS:
-            asked = own[:_PROCESSES]
-            hints = find_hints(self.service, workers.states, asked, workers.present, node)
-            self._hints, self._search = dict.fromkeys(hints), Walk(())
-        if self._turn % _SEARCH_TURNS == 0:
-            self._search = Walk(())
-        self.places = [*look.places, *self._hints][:_HINTS]
+        self._find_places(look, own, node)
         self._walk(look, node)
         for entry in swept:
-            self._add_changed(look, entry, is_own_directory=False)
+            self.author.add(look, entry)
+        self._add_doubts(look, node, has_stopped=False)
+        spools = (x for x in self._spools if node.is_local(x.path) and not look.ignores(x.path))
+        look.strays += [look.describe(each, Weight.DOUBTED) for each in spools]
+        # Helpers keep bookkeeping open, such as a random seed. It counts once it keeps changing.
+        look.strays = [
+            x._replace(is_indirect=True, is_unattributed=True)
+            if x.writer and x.writer not in workers.direct
+            else x
+            for x in look.strays
+        ]
         self._choose_examples(look, node)
         self._store.note_open(look.on_store, self._resolve_directories(node))
         self._last = look
@@ -142,9 +140,11 @@ class Tracker:
         """Return what it has written up to its stop, as a service does that works in memory."""
         if (look := self._last) is None:
             return []
-        look.strays, self._search = [], Walk(())
+        look.strays, look.doubts = [], []
+        self._search.restart()
         for _ in range(_LAST_STEPS):
             self._walk(look, node)
+        self._add_doubts(look, node, has_stopped=True)
         strays = sorted(look.strays, key=lambda stray: stray.weight)
         kept = (each for each in strays if not names.is_below_any(each.path, ignored))
         store = self._store.latest if self.service.directories else None
@@ -161,7 +161,7 @@ class Tracker:
 
     def _choose_examples(self, look: Look, node: MountMap) -> None:
         """Keep a directory's example while it exists: a walk may not get there again."""
-        kept, versions = [], {}
+        kept, versions = list[Stray](), {}
         in_place = {x.path for x in look.strays if x.writer and x.weight is Weight.DATABASE}
         for stray in self._known.values():
             if (
@@ -176,7 +176,9 @@ class Tracker:
                 times = {*self._versions.get(stray.path, [stray.modified]), entry.modified}
                 versions[stray.path] = {x for x in times if x > entry.modified - _REWRITE_PAUSE}
                 is_unattributed = stray.is_unattributed and len(versions[stray.path]) < _REWRITES
-                kept.append(stray._replace(weight=weight, is_unattributed=is_unattributed))
+                still = stray._replace(weight=weight, is_unattributed=is_unattributed)
+                # The look at the other service may have come later than this one's.
+                kept += filter(None, [self.author.review(still, entry)])
         examples = {stray.path for stray in kept}
         self._known, self._versions = {}, versions
         for stray in sorted(
@@ -211,9 +213,7 @@ class Tracker:
         if not directories:
             return None
         kind = unconfirmed.UNWRITTEN if is_observed else unconfirmed.UNOBSERVED
-        if not self._clue or look.ignores(self._clue):
-            self._clue = self._find_clue(look, node)
-        return unconfirmed.encode(kind, self.service.resource, directories, self._clue)
+        return unconfirmed.encode(kind, self.service.resource, directories)
 
     def _is_own_write(self, entry: Entry) -> bool:
         if entry.owner:  # root's sessions can have any account
@@ -222,68 +222,47 @@ class Tracker:
             is_own = 0 in self.accounts and not names.is_below(entry.path, "/etc")
         return is_own and (entry.is_original or entry.modified >= self.began)
 
-    def _find_clue(self, look: Look, node: MountMap) -> str:
-        """Return a directory of its own that is named like a cache, but has other changed files."""
-        if self._clues.is_finished:
-            self._clues = Walk(filter(names.is_disposable_folder, self.places))
-        private = [each for each in self.places if not names.is_disposable_top(each)]
-        for entry in self._clues.advance(_CLUE_ENTRIES, node.is_local):
-            folder, name = os.path.split(entry.path)
-            # Any of root's programs may write to /tmp or /var/log.
-            owners = self.accounts if names.is_below_any(folder, private) else self.accounts - {0}
-            is_own = entry.modified >= self.began and entry.owner in owners
-            if is_own and not (names.is_disposable(name) or look.ignores(entry.path)):
-                return folder
-        return ""
+    def _find_places(self, look: Look, own: Sequence[Process], node: MountMap) -> None:
+        workers, author = self.workers, self.author
+        if self._hints is None or self._turn in _HINT_TURNS:
+            hints = find_hints(
+                self.service, workers.states, own[:_PROCESSES], workers.present, node
+            )
+            self._hints = dict.fromkeys(hints)
+            author.configured = configuration.find_paths(
+                self.service, workers.states, self._hints, node
+            )
+            self._search.restart()
+        author.places = [*look.places, *self._hints][:_HINTS]
 
     def _walk(self, look: Look, node: MountMap) -> None:
         def admits(folder: str) -> bool:
             seen_as = look.as_seen(folder)
-            is_skipped = names.is_disposable_folder(seen_as) or names.is_program(seen_as)
+            is_skipped = names.is_ignored(seen_as) or names.is_program(seen_as)
             return not (is_skipped or look.ignores(folder)) and node.is_local(folder)
 
-        if self._search.is_finished:
-            self._search = Walk(self.places)
-        for entry in self._search.advance(_ENTRIES, admits):
-            self._add_changed(look, entry, is_own_directory=True)
-        if self.service.directories:
-            for entry in self.workers.sessions.search.advance(_ENTRIES, admits):
-                self._add_changed(look, entry, is_own_directory=False)
+        def defers(folder: str) -> bool:
+            is_own = names.is_below_any(folder, author.places)
+            return not is_own or names.guess_folder(look.as_seen(folder)) is not None
 
-    def _add_changed(self, look: Look, entry: Entry, *, is_own_directory: bool) -> None:
-        if not self.began or max(entry.modified, entry.changed) < self.began:
-            return
-        seen_as, direct = look.as_seen(entry.path), {*self.workers.direct.values()} - {None}
-        is_masters = not entry.owner and len(direct or self.accounts) > 1
-        # On disk, the files of a DynamicUser= may belong to nobody.
-        owners = {*self.accounts, NOBODY} if is_own_directory else self.accounts - {0, NOBODY}
-        if entry.owner in owners and entry.modified >= self.began:
-            weight = rules.weigh_changed_file(
-                seen_as,
-                is_own_account=entry.owner in self.workers.exclusive,
-                is_own_directory=is_own_directory and not is_masters,
-            )
-            is_indirect = not direct or entry.owner not in {*direct, NOBODY}
-        elif self._is_of_session(entry, is_own_directory=is_own_directory):
-            weight = rules.weigh_changed_file(seen_as, is_own_account=False, is_own_directory=False)
-            is_indirect = True
-        else:
-            return
-        is_edit = weight is Weight.SETTINGS and not entry.owner  # by an administrator or a package
-        is_skipped = is_edit or names.is_disposable(seen_as) or names.is_program(seen_as)
-        if is_masters and entry.modified < self.began + _STARTUP:
-            weight = Weight.SETTINGS
-        if not (is_skipped or look.ignores(entry.path)):
-            stray = look.describe(entry, weight)._replace(is_indirect=is_indirect)
-            is_far = not names.is_below_any(entry.path, self.places)
-            look.strays.append(stray._replace(is_unattributed=True, is_far=is_far))
+        author, has_data = self.author, bool(self.service.directories)
+        keys = (x for x in author.configured if names.is_key(x) and node.is_local(x))
+        named = (x for x in author.configured if has_data and not names.is_system(x))
+        found = [*self._search.advance([*author.places, *named], admits, defers)]
+        found += filter(None, map(files.describe, keys))
+        found += self.workers.sessions.search.advance(_ENTRIES, admits) if has_data else ()
+        for entry in found:
+            self._spools.note_file(entry.path)
+            author.add(look, entry)
+        self._spools.note_empty(self._search.empty, self.accounts)
 
-    def _is_of_session(self, entry: Entry, *, is_own_directory: bool) -> bool:
-        return (
-            bool(self.service.directories)
-            and self.workers.sessions.may_have_written(entry, is_own_directory=is_own_directory)
-            and (is_own_directory or not names.is_below_any(entry.path, self.others_places))
-        )
+    def _add_doubts(self, look: Look, node: MountMap, *, has_stopped: bool) -> None:
+        def is_local(path: str) -> bool:
+            return node.is_local(path) and not look.ignores(path)
+
+        for doubt in look.doubts:
+            self._doubts.add(doubt)
+        look.strays += self._doubts.judge(is_local, has_stopped=has_stopped)
 
     def _find_deleted(self, look: Look) -> Iterator[Mismatch]:
         """Programs unlink temporary files too, so one counts if it was replaced or was the last."""

@@ -1,6 +1,7 @@
-"""Reports the files that would not follow a service. It stops, moves and fences nothing."""
+"""Reports the files that would not follow a service, and keeps it with its only copy."""
 
 import time
+from collections import deque
 from collections.abc import Collection, Mapping
 from functools import partial
 from xml.etree.ElementTree import Element
@@ -13,6 +14,7 @@ from muster_common.pacemaker import crm_mon, live
 from muster_common.pacemaker.attributes import UNCONFIRMED
 from muster_common.safety import activity
 from muster_common.safety.holds import Action
+from muster_common.safety.only_copy_upkeep import Upkeep
 from muster_supervisor import readers
 from muster_supervisor.data import inspection, marks, names
 from muster_supervisor.data.inspection import Inspector, Usage, identify
@@ -46,6 +48,7 @@ class DataWatch(Duty):
         self._previous: dict[str, set[str]] = {}  # resource -> what its last look has found
         self._left: list[LocalData] = []  # found after a stop, and not yet in the CIB
         self._seen_at: dict[str, float] = {}  # a report's name -> its last finding
+        self._withdrawn = deque[str](maxlen=_SERVICES * _MARKS)  # the names of recent reports
         self._unconfirmed: dict[str, Report | None] = {}  # by resource
         self._due_at = 0.0
 
@@ -62,6 +65,7 @@ class DataWatch(Duty):
         if self._inspector is None:
             self._inspector = Inspector(self.host.paths, self.host.run, node)
         is_changed |= self._follow_runs(status, node, self._inspector)
+        self._keep_holds(status, node, self._inspector)
         if not (
             is_changed
             or self._inspector.ended
@@ -79,6 +83,15 @@ class DataWatch(Duty):
         if not is_unsettled and min(self._looks.values(), default=_FIRST_LOOKS) >= _FIRST_LOOKS:
             pause = max(patience.DATA_LOOK.seconds, (time.thread_time() - began) / _SHARE)
             self._due_at = self.host.monotonic() + pause
+
+    def _keep_holds(self, status: Element, node: str, inspector: Inspector) -> None:
+        upkeep = Upkeep(self._tools, node, self.host.log)
+        if not (upkeep.is_needed(status) and readers.has_joined(status, node)):
+            return
+        if self.seen.allows(Action.REPORT_DATA, activity.of_status(status)):
+            inspector.read_spec()
+            is_declared = partial(inspector.is_declared, node=inspection.read_node(self._layout))
+            upkeep.review(status, is_declared, self.host.wall())
 
     def _follow_configuration(self) -> bool:
         if (written := self.host.paths.cib.stat().st_mtime_ns) == self._configured:
@@ -202,7 +215,10 @@ class DataWatch(Duty):
         return kept
 
     def _may_return(self, mark: LocalData) -> bool:
-        """Keep a warning about files that come and go, because each change rewrites the CIB."""
+        """Keep a warning that has come and gone before, because each change rewrites the CIB."""
+        if mark.name not in self._withdrawn:
+            self._withdrawn.append(mark.name)
+            return False
         is_recent = (
             self.host.monotonic()
             < self._seen_at.setdefault(mark.name, self.host.monotonic()) + _LINGER
@@ -222,6 +238,7 @@ class DataWatch(Duty):
         is_current = {x.name: x for x in parse_attributes({node: attributes})} == present
         if not (is_current and self.seen.allows(Action.REPORT_DATA, activity.of_status(status))):
             return False
+        Upkeep(self._tools, node, self.host.log).anticipate(wanted.values(), self.host.wall())
         for name in sorted(changed, key=lambda name: name not in wanted):  # additions first
             mark = wanted.get(name)
             self._tools.run(live.set_attribute(node, name, mark.value if mark else None))

@@ -39,7 +39,7 @@ def with_right_directory(node, script=DATABASE):
 def test_a_correct_service_raises_nothing_and_runs_no_program_at_rest(node):
     own(node, "/var/log/vendor", "/var/cache/vendor", "/opt/app", "/opt/app/logs", "/etc/vendor")
     with_right_directory(node)
-    node.tell("cd /opt/app; exec 4>>/var/log/vendor/trace 5<>/var/cache/vendor/index")
+    node.tell("cd /opt/app; exec 4>>/var/log/vendor/trace 5<>/var/cache/vendor/" + "c" * 32)
     node.tell("echo x >&4; echo x >&5; exec 6<>scratch; echo x >&6; rm scratch; : > marker")
     node.tell("for name in app.log app.log.1 logs/today app.pid; do echo x > $name; done")
     node.sh(
@@ -193,7 +193,7 @@ def test_files_that_a_copy_from_another_node_has_replaced_stay_reported(node):
     node.sh(f"mkdir -p {STORE}{RIGHT}; mount --bind {STORE}{RIGHT} {RIGHT}")  # it hides them
     node.configure(directories=[RIGHT])
     node.start(":")
-    assert node.turns() == {RIGHT: Cause.LEFT_BEHIND}
+    assert node.turns() == {RIGHT: Cause.LEFT_BEHIND, "/etc/vendor": Cause.KEPT}
 
 
 @pytest.mark.parametrize(

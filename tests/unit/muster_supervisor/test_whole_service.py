@@ -187,11 +187,10 @@ def test_beside_a_written_directory_only_an_empty_one_is_named(node):
     assert f"write to {WRONG}" in node.warnings()[UNWRITTEN]
 
 
-def test_journal_in_a_working_directory_named_like_a_cache_is_named(node):
+def test_journal_in_a_working_directory_named_like_a_cache_is_an_error(node):
     node.mount(WRONG)
     node.start("cd /var/cache/zones; echo x > example.jnl")
-    assert node.turns() == {}
-    assert "/var/cache/zones" in node.warnings()[UNWRITTEN]
+    assert node.turns() == {"/var/cache/zones": Cause.STORE_UNUSED}
 
 
 @pytest.mark.parametrize("shared", ["/var/log", "/var/cache", "/var/tmp", "/tmp"])
@@ -200,8 +199,7 @@ def test_files_of_root_in_a_shared_directory_are_not_attributed_to_the_service(n
     node.mount(WRONG)
     node.start("true", account=0, prefix=["env", f"OUTPUT={shared}/app.log"])
     node.sh(f"echo x > {shared}/wtmp; echo x > {shared}/journal/system.journal")
-    node.turns()
-    assert shared not in node.warnings()[UNWRITTEN]
+    assert node.turns(6) == {}
 
 
 @pytest.mark.parametrize(("account", "directory"), [(0, "/var/cache/zones"), (ACCOUNT, "/tmp")])
@@ -209,30 +207,19 @@ def test_own_directory_or_account_attributes_a_file_to_the_service(node, account
     node.sh("chmod 1777 /tmp")
     node.mount(WRONG)
     node.start(f"cd {directory}; echo x > example.jnl", account=account)
-    node.turns()
-    assert directory in node.warnings()[UNWRITTEN]
+    [reported] = node.turns(6)
+    assert reported.startswith(directory)
 
 
-@pytest.mark.xfail(strict=True, raises=AssertionError, reason="it looks like a cache")
 def test_journal_in_a_cache_is_reported_beside_a_used_store(node):
     node.mount(RIGHT)
     node.start(f"{SAVE}; cd /var/cache/zones; echo x > example.jnl")
-    assert node.turns() or node.warnings()
+    assert node.turns() == {"/var/cache/zones": Cause.BESIDE}
 
 
-@pytest.mark.xfail(strict=True, raises=AssertionError, reason="the service has not written it")
 def test_key_from_the_installation_is_reported(node):
     node.sh("mkdir /etc/vendor; echo x > /etc/vendor/key; touch -d yesterday /etc/vendor/key")
     node.mount(RIGHT)
     node.start(f"read key < /etc/vendor/key; {SAVE}")
-    assert node.turns() or node.warnings()
-
-
-@pytest.mark.xfail(strict=True, raises=AssertionError, reason="counters name no files")
-def test_file_of_another_services_session_is_not_reported(node):
-    node.mount(WRONG)
-    node.start(":", account=0)
-    node.turns()
-    node.sh(UPLOAD)
-    node.tell("sh -c 'echo x > /home/app.log'")
-    assert node.turns() == {}
+    assert node.turns() == {"/etc/vendor": Cause.KEPT}
+    assert node.stored_causes() == ["beside"]  # members of 0.6.0 know no other question

@@ -9,20 +9,22 @@ NOT_ON_STORE = Message(
     "data-not-on-store",
     "{resource} keeps its data in {directory} on {node}, where a failover would leave it behind",
     "{evidence}",
-    "{advice}. " + _LOCAL + ". Until then muster does not move {resource} or remove {node} for"
-    " planned work",
+    "{advice}. " + _LOCAL + ". Until then {resource} does not fail over, and muster neither moves"
+    " it nor removes {node}",
 )
 STAYS_BEHIND = Message(
     "data-stays-behind",
-    "files have changed in {directory} on {node}, which does not follow {resource}",
+    "planned work waits, because files in {directory} on {node} would not follow {resource}",
     "{evidence}",
-    "{advice}. " + _LOCAL + ". For a file that you have written yourself, list only that file",
+    "{advice}. " + _LOCAL + ". For a file that you have written yourself, list only that file."
+    " Until then muster does not move {resource} or remove {node}, but a failover leaves the files"
+    " behind",
     Severity.WARNING,
 )
 UNWRITTEN = Message(
     "data-never-written",
     "{resource} has not been seen to write to {directories}",
-    "{why}",
+    "if it keeps its data elsewhere, a failover leaves that behind",
     "store something through the service, and correct its `data` if that does not arrive there."
     " If it only reads the directory, or saves rarely, " + _VERIFIED,
     Severity.WARNING,
@@ -72,6 +74,7 @@ ONLY_COPY = Message(
 
 EVIDENCE = {
     "beside": "{example} has changed since its start, through the service or someone else",
+    "kept": "{example} was made on that node, so the next one has another version or none",
     "database": "{example} looks like a database, and changes on the node's own disk",
     "store-unused": "{example} has changed since its start, but a directory of its `data` has not",
     "bypassed": "it writes {example} to the node's own disk, and not to the store",
@@ -82,9 +85,6 @@ EVIDENCE = {
     "deleted": "{example} was deleted or replaced while it is open",
 }
 """By the cause of a report."""
-
-NO_CLUE = "if it keeps its data elsewhere, a failover leaves that behind"
-CLUE = "its files change in {clue} instead, which a failover leaves behind"
 
 ADD_DIRECTORY = (
     "set `{line}` in its [[resource]], and apply the spec. muster then stops it, and copies the"

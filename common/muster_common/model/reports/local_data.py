@@ -15,9 +15,10 @@ _LONGEST_TIME = 12  # digits
 
 
 class Cause(StrEnum):
-    """What was seen. All but `BESIDE` are errors."""
+    """What was seen. All but `BESIDE` and `KEPT` are errors; those two are questions."""
 
     BESIDE = "beside"  # it also writes there
+    KEPT = "kept"  # a key there was made on this node, or it has read back an earlier run's file
     DATABASE = "database"  # it updates an open file there in place
     STORE_UNUSED = "store-unused"  # it writes there, and not to its store
     BYPASSED = "bypassed"  # it writes to the node's own disk in a directory of `data`
@@ -35,7 +36,8 @@ OF_MOUNTS = frozenset(
 )
 """These end with the service's run on the node."""
 
-_GUESSES = frozenset({Cause.DATABASE, Cause.STORE_UNUSED})  # that the files are of value
+# These may be stored as `beside`, with the real cause in a further field.
+_APPENDED = frozenset({Cause.DATABASE, Cause.KEPT, Cause.STORE_UNUSED})
 
 
 class LocalData(NamedTuple):
@@ -59,7 +61,7 @@ class LocalData(NamedTuple):
     @property
     def is_error(self) -> bool:
         """Whether the service would lose its state with this node."""
-        return self.cause is not Cause.BESIDE
+        return self.cause not in {Cause.BESIDE, Cause.KEPT}
 
     @property
     def name(self) -> str:
@@ -71,7 +73,9 @@ class LocalData(NamedTuple):
     def value(self) -> str:
         """The attribute's value. A later release may append fields."""
         place = "container" if self.is_in_container else "node"
-        fields = (self.cause, self.resource, self.directory, self.example, str(self.since), place)
+        fields = [self.cause, self.resource, self.directory, self.example, str(self.since), place]
+        if self.cause is Cause.KEPT:  # a member of 0.6.0 takes an unknown cause for an error
+            fields = [Cause.BESIDE, *fields[1:], self.cause]
         return ":".join(map(_quote, fields))
 
 
@@ -87,13 +91,12 @@ def parse_attributes(nodes: Mapping[str, Mapping[str, str]]) -> tuple[LocalData,
 
 def _parse(node: str, value: str) -> LocalData:
     fields = [unquote(each, errors="surrogateescape") for each in value.split(":")]
-    cause, resource, directory, example, since, place, guess = [*fields, *[""] * 7][:7]
+    cause, resource, directory, example, since, place, appended = [*fields, *[""] * 7][:7]
     is_time = since.isascii() and since.isdecimal() and len(since) <= _LONGEST_TIME
     known = Cause(cause) if cause in set(Cause) and is_time else Cause.UNKNOWN
     seconds = int(since) if is_time else 0
-    # A guess may be stored as `beside`, with its real cause appended. It is an error all the same.
-    if known is Cause.BESIDE and guess in _GUESSES:
-        known = Cause(guess)
+    if known is Cause.BESIDE and appended in _APPENDED:
+        known = Cause(appended)
     return LocalData(node, resource, known, directory, example, seconds, place == "container")
 
 

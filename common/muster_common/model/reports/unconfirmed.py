@@ -10,10 +10,9 @@ from muster_common.model.reports.unit_reports import Report
 UNOBSERVED, UNWRITTEN = "unobserved", "unwritten"
 
 
-def encode(kind: str, resource: str, directories: Iterable[str], clue: str = "") -> Report:
-    """Return a report; `clue` is a directory for caches or logs in which other files change."""
-    fields = {"directories": ", ".join(directories), "clue": messages.printable(clue)}
-    return Report(kind, resource, urlencode(fields))
+def encode(kind: str, resource: str, directories: Iterable[str]) -> Report:
+    """Return a report."""
+    return Report(kind, resource, urlencode({"directories": ", ".join(directories)}))
 
 
 def describe(report: Report) -> Problem:
@@ -22,5 +21,4 @@ def describe(report: Report) -> Problem:
     resource, directories = report.unit, fields.get("directories", "its `data`")
     if report.kind == UNOBSERVED:
         return messages.UNOBSERVED(resource=resource, node=report.node, directories=directories)
-    why = messages.CLUE.format(**fields) if "clue" in fields else messages.NO_CLUE
-    return messages.UNWRITTEN(resource=resource, directories=directories, why=why)
+    return messages.UNWRITTEN(resource=resource, directories=directories)

@@ -1,5 +1,6 @@
 """Findings from what the supervisors report about files that would not follow a service."""
 
+import re
 import shlex
 from collections.abc import Iterable, Iterator
 from dataclasses import asdict
@@ -74,6 +75,7 @@ def _describe(mark: LocalData, spec: Spec | None, rivals: list[str]) -> Problem:
     entry = next(entries, None) or Resource(mark.resource, "")
     advice = (messages.CHOOSE_NODE if rivals else "") + _advise(mark, entry, spec)
     line, others = _format_line(mark, entry, spec), ", ".join(rivals)
+    local = [*entry.local_directories, _widen(mark.directory)]
     message = messages.NOT_ON_STORE if mark.is_error else messages.STAYS_BEHIND
     return message(
         node=node,
@@ -83,8 +85,13 @@ def _describe(mark: LocalData, spec: Spec | None, rivals: list[str]) -> Problem:
         advice=advice.format(
             node=node, resource=resource, directory=directory, line=line, others=others
         ),
-        local=f"local_directories = {format_value([*entry.local_directories, mark.directory])}",
+        local=f"local_directories = {format_value(local)}",
     )
+
+
+def _widen(directory: str) -> str:
+    """Return what to declare as local. Temporary files have another name in each run."""
+    return re.sub(r"^((?:/var)?/tmp)/.*", r"\1", directory)
 
 
 def _advise(mark: LocalData, entry: Resource, spec: Spec | None) -> str:

@@ -2,13 +2,14 @@
 
 import re
 import tomllib
-from dataclasses import replace
+from dataclasses import asdict, replace
 from html import escape
 from types import SimpleNamespace
 from xml.etree.ElementTree import fromstring
 
 import pytest
 
+from muster_api import goals
 from muster_common.messages.stores import local_data as messages
 from muster_common.model.reports import unconfirmed, unit_reports
 from muster_common.model.reports.local_data import Cause, LocalData, parse_attributes
@@ -16,6 +17,7 @@ from muster_common.pacemaker import cluster_state
 from muster_common.pacemaker.attributes import ACKNOWLEDGED, OLDER_COPY, UNCONFIRMED
 from muster_common.pacemaker.transition import Action
 from muster_common.safety.local_data import move_objection, read
+from muster_monitor import health
 from muster_spec.spec.loader import of_tables
 from muster_spec.tables.data.validation import validate
 from musterd.status.subjects import local_data
@@ -49,10 +51,24 @@ def findings(*marks, holder="a", data=DATA, members=""):
 
 
 @pytest.mark.parametrize("cause", Cause)
-def test_every_cause_but_one_is_an_error_with_a_complete_text(cause):
+def test_every_cause_is_an_error_or_a_question_with_a_complete_text(cause):
     [finding] = findings(MARK._replace(cause=cause))
-    assert finding.severity == ("warning" if cause is Cause.BESIDE else "error")
+    assert finding.severity == ("warning" if cause in {Cause.BESIDE, Cause.KEPT} else "error")
     assert not re.search(r"\{\w+\}", finding.sentence + finding.fix)
+
+
+@pytest.mark.parametrize("cause", [Cause.BESIDE, Cause.KEPT])
+def test_question_says_that_it_holds_planned_work_and_is_not_healthy(cause):
+    [finding] = findings(MARK._replace(cause=cause))
+    status = {"phase": "formed", "findings": [asdict(finding)]}
+    assert "planned work waits" in finding.what
+    assert goals.missing("healthy", status) == [finding.what]
+    assert health.sample(status)[health.HEALTHY] == 0
+
+
+def test_answer_about_temporary_files_covers_their_next_names():
+    [finding] = findings(MARK._replace(directory="/tmp/db-81", example="/tmp/db-81/a"))
+    assert 'local_directories = ["/tmp"]' in finding.fix
 
 
 def attribute(name, value, node="a"):
@@ -137,4 +153,4 @@ def test_only_a_move_away_from_the_files_is_held():
     for action in (replace(away, node="b", to="a"), replace(away, resource="web")):
         assert move_objection([MARK], [action]) is None
     assert move_objection([MARK], [Action("restart", "db", "a")]) is None
-    assert move_objection([MARK._replace(cause=Cause.BESIDE)], [away]) is None
+    assert move_objection([MARK._replace(cause=Cause.BESIDE)], [away]) is not None
