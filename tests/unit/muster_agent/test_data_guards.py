@@ -183,7 +183,7 @@ def test_last_node_is_found_behind_other_resources():
 
 def test_copy_withdraws_only_the_reports_of_its_node(monkeypatch):
     marks = [LocalData(node, node * 2, Cause("database"), "/db", "/db/rows", 1) for node in "ab"]
-    monkeypatch.setattr(history, "cib", lambda: None)
+    monkeypatch.setattr(history, "cib", create_cib)
     monkeypatch.setattr(history.local_data, "read", lambda _: marks)
     commands = answer(monkeypatch, 0)
     history.withdraw_reports("a", Path("/db"))

@@ -103,7 +103,9 @@ def test_status_and_holds_agree_on_each_stored_report(stored, severity):
     state = with_scores(5, 5, local_data=parse_attributes({SECOND: {LOCAL_DATA + "0": value}}))
     assert [each.severity for each in local_data.findings(state)] == [severity]
     for request in (Request.STANDBY, Request.REBOOT, Request.LEAVE):
-        assert bool(needed_copies.judge(state, SECOND, request)) == (severity == "error")
+        assert needed_copies.judge(state, SECOND, request) is not None
+    for_event = needed_copies.judge(state, SECOND, Request.STANDBY, is_event=True)
+    assert (for_event is not None) == (severity == "error")
 
 
 def test_changed_report_renews_the_facts_that_its_severity_depends_on():
