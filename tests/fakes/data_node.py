@@ -13,7 +13,7 @@ from xml.etree.ElementTree import fromstring, tostring
 from data_cibs import create_cib, write_entry
 from muster_agent import ocf, optional_work
 from muster_agent.data import __main__ as agent
-from muster_agent.data import directory, files
+from muster_agent.data import directory, files, older_copy
 from muster_common import data_directories, process
 from muster_common.host import mounts
 from muster_common.records import data_ledger
@@ -44,6 +44,8 @@ class DataNode:
         monkeypatch.setattr(data_directories, "_SYSTEM", ("/etc/muster",))
         monkeypatch.setattr(directory, "FSTAB", folder / "fstab")
         monkeypatch.setattr(ocf, "STATE", str(self.state))
+        self.notes = fill(folder / "notes")  # unlike `state`, they outlast a reboot
+        monkeypatch.setattr(older_copy, "NOTES", str(self.notes))
         monkeypatch.setattr(process, "run", self._run)
         monkeypatch.setattr(files, "user_of", lambda _: "")
         monkeypatch.setattr(signal, "alarm", lambda _: None)

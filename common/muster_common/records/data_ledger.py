@@ -5,6 +5,7 @@ The entries are in a property set that `plan`, `export` and `restore` leave alon
 
 import hashlib
 import json
+import re
 from collections.abc import Collection, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import asdict, dataclass, replace
@@ -12,11 +13,13 @@ from pathlib import PurePosixPath
 from typing import NamedTuple
 from xml.etree.ElementTree import Element, SubElement
 
-from muster_common.data_directories import AGENT
+from muster_common.data_directories import AGENT, MOUNT_AGENT
 from muster_common.pacemaker import kill_request
 from muster_common.pacemaker.attributes import DATA_LEDGER
 from muster_common.pacemaker.cib_reader import PROPERTIES, pairs
 from muster_common.pacemaker.values import is_true
+
+_OPTIONAL = frozenset({"earlier_names", "source"})
 
 
 @dataclass(frozen=True)
@@ -69,6 +72,7 @@ class LedgerEntry:
         has_data: False only with proof that it was never used, or after it was given up.
         is_given_up: it no longer follows its service, or is about to be pruned.
         earlier_names: the sample that `names` has replaced, by which a backup is recognized.
+        source: the volume or file system of the store at its last start; "" if that is unknown.
     """
 
     directory: str
@@ -81,6 +85,7 @@ class LedgerEntry:
     requests: tuple[FreshStart, ...] = ()
     is_given_up: bool = False
     earlier_names: tuple[str, ...] = ()
+    source: str = ""
 
     @property
     def where(self) -> str:
@@ -123,6 +128,16 @@ def read_bindings(cib: Element) -> dict[str, Binding]:
     }
 
 
+def read_source(cib: Element, store: str) -> str:
+    """Return the id in the device of a store's mount, "" if it has none."""
+    for each in cib.iterfind("configuration/resources/group/primitive"):
+        options = pairs(each, "instance_attributes")
+        if kill_request.agent_of(each) == MOUNT_AGENT and options.get("directory") == store:
+            found = re.search(r"(?:vol|fs-)[0-9a-f]+", options.get("device", ""))
+            return found[0] if found else ""
+    return ""
+
+
 def read(cib: Element) -> dict[str, LedgerEntry]:
     """Return the entries by directory. A damaged one is left to the store's own record."""
     entries = {}
@@ -140,6 +155,7 @@ def read(cib: Element) -> dict[str, LedgerEntry]:
                 tuple(FreshStart(*each) for each in values["requests"]),
                 values["is_given_up"],
                 tuple(values.get("earlier_names", ())),
+                values.get("source", ""),
             )
     return entries
 
@@ -182,7 +198,7 @@ def to_element(*entries: LedgerEntry) -> Element:
     properties = Element("cluster_property_set", id=DATA_LEDGER)
     for entry in entries:
         name = f"{DATA_LEDGER}-{hashlib.sha256(entry.directory.encode()).hexdigest()[:16]}"
-        values = {key: x for key, x in asdict(entry).items() if x or key != "earlier_names"}
+        values = {key: x for key, x in asdict(entry).items() if x or key not in _OPTIONAL}
         value = json.dumps(values, separators=(",", ":"))
         SubElement(properties, "nvpair", id=name, name=name, value=value)
     return properties

@@ -103,9 +103,10 @@ class Keeper:
             for command in writes.restore_volumes(self.cib, found, copy):
                 if self._tools.attempt(command).code:
                     return
-        if found.number == copy.number:  # only entries were deleted; the others may be newer
+        if found.number >= copy.number:  # only entries were deleted; the others may be newer
             present = {each.id for each in found.entries}
-            copy = copy._replace(entries=tuple(x for x in copy.entries if x.id not in present))
+            missing = tuple(each for each in copy.entries if each.id not in present)
+            copy = copy._replace(entries=missing, stamp=found.stamp)
         if self._put(found, copy):
             self._log(f"{copy.name} was reverted in the CIB; restored revision {copy.number}")
 

@@ -9,7 +9,7 @@ from contextlib import suppress
 from typing import NamedTuple
 from xml.etree.ElementTree import Element, SubElement
 
-from muster_common.pacemaker.attributes import REVISION_SUFFIX, VOLUME_SWITCHES
+from muster_common.pacemaker.attributes import DATA_LEDGER, REVISION_SUFFIX, VOLUME_SWITCHES
 
 _DEFERRED = "deferred"
 
@@ -76,7 +76,10 @@ class Revision(NamedTuple):
 
     def is_behind(self, copy: "Revision") -> bool:
         """Return True if it is older than a copy, or has lost an entry that no program deletes."""
-        if self.number != copy.number or self.name == VOLUME_SWITCHES:
+        # A member without the copy may have numbered the ledger after a deletion. Only an empty
+        # one is so on purpose.
+        is_grown = self.name == DATA_LEDGER and self.number > copy.number and bool(self.entries)
+        if (self.number != copy.number and not is_grown) or self.name == VOLUME_SWITCHES:
             return self.number < copy.number
         return not {each.id for each in copy.entries} <= {each.id for each in self.entries}
 

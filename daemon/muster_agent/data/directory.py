@@ -89,7 +89,7 @@ class Directory:
         is_changed = asdict(known) != stored
         if self.binding.fresh_start:
             known.requests.setdefault(self.binding.fresh_start, 0)
-        older_copy.check_start(self.binding, known, self._try_cib)
+        is_older = older_copy.check_start(self.binding, known, self._try_cib)
         self._note_use(known)
         if is_changed:
             known.save(self._root)
@@ -97,7 +97,11 @@ class Directory:
         disabled_data.forget(self.binding.directory)
         is_noted = asdict(known) == stored or self._try_save(known)
         try:
-            self._update_ledger(known, has_data=True, is_noted=is_noted)
+            cib = self.read_cib()
+            source = data_ledger.read_source(cib, self.binding.store)
+            if not is_older:
+                older_copy.check_source(self.binding, known, cib, source)
+            self._update_ledger(known, has_data=True, is_noted=is_noted, source=source)
         except OSError:
             if not is_failover:
                 raise
@@ -283,9 +287,13 @@ class Directory:
             return True
         return False
 
-    def _update_ledger(self, known: Record, *, has_data: bool, is_noted: bool) -> None:
+    def _update_ledger(
+        self, known: Record, *, has_data: bool, is_noted: bool, source: str = ""
+    ) -> None:
+        """Only a start gives `source`: at a stop, the CIB may name the next one already."""
         cib = self.read_cib()
-        entry = replace(ledger.derive_entry(self.binding, known, cib), has_data=has_data)
+        entry = ledger.derive_entry(self.binding, known, cib)
+        entry = replace(entry, has_data=has_data, source=source or entry.source)
         old = data_ledger.read(cib).get(entry.directory)
         # Files that only the cluster knows of would make the store look like an older copy.
         if entry.names and not (is_noted and known.has_files) and not (old and old.names):

@@ -38,7 +38,8 @@ def derive_entry(binding: Binding, known: Record, cib: Element) -> LedgerEntry:
         is_still_alike = 2 * len(names.intersection(old.names)) >= len(sample)
         sample = old.names if is_still_alike else sample
         entry = replace(entry, earlier_names=old.earlier_names if is_still_alike else old.names)
-    return replace(entry, names=sample, requests=(*spent, *new))
+    source = old.source if old is not None and old.store == binding.store else ""
+    return replace(entry, names=sample, requests=(*spent, *new), source=source)
 
 
 def read_cib() -> Element:

@@ -19,6 +19,7 @@ from muster_common.pacemaker.attributes import DATA_LEDGER, REVISIONS, VOLUME_SW
 from muster_common.records import data_ledger, keeper, volume_switches
 from muster_common.records.data_ledger import LedgerEntry
 from muster_common.records.keeper import Keeper
+from muster_common.records.revision import Revision
 from muster_common.records.volume_switches import VolumeSwitch
 from muster_supervisor.duties.records import RecordWatch
 
@@ -157,6 +158,33 @@ def test_member_without_a_copy_leaves_a_deleted_entry_to_one_that_has_it(a, b):
     for member in (a, b):
         member.keeper.read()
     assert a.entries == [FIRST]
+
+
+@pytest.mark.parametrize("lag", ["no copy", "an older copy"])
+def test_deleted_entry_returns_although_a_lagging_member_has_numbered_the_rest(a, b, lag):
+    b.write(FIRST)
+    if lag == "an older copy":
+        a.keeper.read()
+    b.write(other := replace(FIRST, directory="/srv/other"))
+    b.keeper.read()
+    [entry] = data_ledger.to_element(other)
+    a.tools.run(live.delete_at(f"//*[@id='{entry.get('id')}']"))
+    a.write(SECOND)
+    a.keeper.read()
+    assert a.entries == [SECOND]
+    for member in (b, a):
+        member.keeper.read()
+    assert sorted(a.entries, key=lambda each: each.directory) == [SECOND, other]
+    assert a.keeper.copies.load() == b.keeper.copies.load() == a.keeper.read().records
+
+
+def test_ledger_that_was_emptied_on_purpose_stays_empty(a):
+    a.write(FIRST)
+    a.keeper.read()
+    emptied = Revision(DATA_LEDGER, stamp=str(10**14))
+    a.tools.run(live.replace("crm_config", emptied.to_element()))
+    a.keeper.read()
+    assert a.entries == []
 
 
 def test_entry_that_was_written_into_a_reverted_ledger_is_written_again(a, monkeypatch):

@@ -4,6 +4,7 @@ import json
 import shutil
 import time
 from subprocess import CompletedProcess
+from xml.etree.ElementTree import XML
 
 import pytest
 from tests.unit.muster_agent.test_data_starts import ROWS, use
@@ -11,12 +12,10 @@ from tests.unit.muster_agent.test_data_starts import ROWS, use
 from data_node import DataNode, drain, fill
 from muster_agent import disabled_data
 from muster_agent.data import private_directory
-from muster_common import process
+from muster_common import nvme, process
 from muster_common.messages.stores.data import PATH_EMPTIED, PREPARATION_FAILED
 from muster_common.records import volume_switches
 from muster_common.records.volume_switches import VolumeSwitch
-
-FORGOTTEN = pytest.mark.xfail(strict=True, raises=AssertionError, reason="the note is in /run")
 
 
 @pytest.fixture
@@ -63,7 +62,7 @@ def test_snapshot_with_only_a_hidden_file_is_not_restored(node):
         ("stopped", 0),
         ("restored", 0),
         ("by 0.4.0", 0),
-        pytest.param("before a reboot", 1, marks=FORGOTTEN),
+        ("before a reboot", 1),
     ],
 )
 def test_start_on_an_older_copy_is_reported_once(node, copied, reports):
@@ -82,7 +81,67 @@ def test_start_on_an_older_copy_is_reported_once(node, copied, reports):
     if copied == "by 0.4.0":
         node.downgrade()
     assert [node.start("db"), node.start("db")] == ["", ""]
-    assert sum("--name=muster-older-copy" in words for words in node.commands) == reports
+    assert count_reports(node) == reports
+
+
+def count_reports(node):
+    return sum("--name=muster-older-copy" in words for words in node.commands)
+
+
+def mount_from(node, device):
+    """Configure the resources of the store itself."""
+    node.remove("store")
+    options = f'<nvpair name="device" value="{device}"/>'
+    for name, agent, more in (
+        ("store", 'provider="muster" type="data"', ""),
+        (
+            "store-copy",
+            'provider="heartbeat" type="Filesystem"',
+            f'<nvpair name="directory" value="{node.store}"/>',
+        ),
+    ):
+        held = f"<instance_attributes>{options}{more}</instance_attributes>"
+        primitive = f'<primitive id="{name}" class="ocf" {agent}>{held}</primitive>'
+        node.cib.find(".//group").append(XML(primitive))
+
+
+VOLUMES = [nvme.to_link(each) for each in ("vol-0a", "vol-0b")]
+FILE_SYSTEMS = [f"{each}.efs.eu-west-1.amazonaws.com:/" for each in ("fs-0a", "fs-0b")]
+
+
+@pytest.mark.parametrize("devices", [VOLUMES, FILE_SYSTEMS])
+@pytest.mark.parametrize("end", ["crash", "stop after the change"])
+def test_replaced_store_is_reported_by_a_node_that_has_never_had_it(node, devices, end):
+    mount_from(node, devices[0])
+    use(node, "db")
+    snapshot = shutil.copytree(node.store, node.store.with_name("snapshot"))
+    mount_from(node, devices[1])
+    if end != "crash":
+        node.stop("db")
+    shutil.rmtree(node.store)
+    snapshot.rename(node.store)
+    for folder in (node.state, node.notes):
+        drain(folder)
+    assert [node.start("db"), node.start("db"), count_reports(node)] == ["", "", 1]
+
+
+def test_volume_of_a_restore_is_not_reported(node):
+    mount_from(node, VOLUMES[0])
+    use(node, "db")
+    mount_from(node, VOLUMES[1])
+    switch = VolumeSwitch("1", node.store.name, "vol-0a", "snap-1", "vol-0b", 1)
+    node.cib.find(".//crm_config").append(volume_switches.to_element(switch))
+    assert (node.start("db"), count_reports(node)) == ("", 0)
+
+
+def test_moves_on_the_same_store_do_not_change_the_cib(node):
+    use(node, "db")  # as by a release that does not record the store's id
+    mount_from(node, VOLUMES[0])
+    assert node.start("db") == ""
+    node.commands.clear()
+    node.stop("db")
+    assert node.start("db") == ""
+    assert [words for words in node.commands if "--modify" in words] == []
 
 
 def show_unit(node, monkeypatch, dynamic):
