@@ -41,7 +41,7 @@ mount -t proc proc proc; mount -t tmpfs tmpfs .{store}
 echo vendor:x:{account}:{account}::/nonexistent:/bin/false > etc/passwd
 """
 _CIB = """<cib><configuration><resources><group id="disk-store">{members}</group>{service}
-</resources></configuration></cib>"""
+</resources>{defaults}</configuration></cib>"""
 _DIRECTORY = """<primitive id="bind{index}-copy" class="ocf" provider="muster" type="data">
 <instance_attributes><nvpair name="store" value="{store}"/><nvpair name="users" value="app"/>
 <nvpair name="directory" value="{directory}"/></instance_attributes></primitive>"""
@@ -66,6 +66,7 @@ class ObservedNode:
         self.attributes, self.commands = {}, []
         self.process, self.began, self.now = None, 0.0, 0.0
         self.is_copying = False
+        self.defaults = ""  # the CIB's `rsc_defaults`
         self.neighbour = None  # the process of a second service, `other`
         self.units, self.verified, self.transient = {}, [], {}
         self.restart_supervisor()
@@ -143,6 +144,12 @@ class ObservedNode:
         reports = unit_reports.parse_values({"a": "".join(self.transient.values())})
         return {each.code: each.sentence for each in map(unconfirmed.describe, reports)}
 
+    def stored_cib(self):
+        """Return the CIB with the node's reports."""
+        pairs = "".join(f'<nvpair name="{x}" value="{y}"/>' for x, y in self.attributes.items())
+        node = f'<node uname="a"><instance_attributes>{pairs}</instance_attributes></node>'
+        return self._cib().replace("<resources>", f"<nodes>{node}</nodes><resources>")
+
     def stored_causes(self):
         """Return the causes in the first field of the attributes."""
         return [value.partition(":")[0] for value in self.attributes.values()]
@@ -200,7 +207,7 @@ class ObservedNode:
         if self.neighbour:
             service += '<primitive id="other" class="systemd" type="other"/>'
             members = [each.replace('value="app"', 'value="app other"') for each in members]
-        return _CIB.format(members="".join(members), service=service)
+        return _CIB.format(members="".join(members), service=service, defaults=self.defaults)
 
     def _show(self, unit):
         started = f"InactiveExitTimestampMonotonic={self.began * 1e6:.0f}"

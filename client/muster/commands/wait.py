@@ -26,7 +26,8 @@ def configure(parser: argparse.ArgumentParser) -> None:
         default="formed",
         help=(
             "formed (default): this node is a member; healthy: `muster status` also lists no error,"
-            " and no replica that is copying, behind or not confirmed yet"
+            " no files that would stay behind, and no replica that is copying, behind or not"
+            " confirmed yet"
         ),
     )
     parser.add_argument(

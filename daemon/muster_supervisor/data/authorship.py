@@ -8,7 +8,7 @@ from muster_supervisor.data.look import Look
 from muster_supervisor.data.rules import Stray, Weight
 from muster_supervisor.data.workers import NOBODY, Workers
 
-_STARTUP = 30.0  # seconds in which a master process writes its own bookkeeping
+STARTUP = 30.0  # seconds in which a service starts its daemons, and its master writes its books
 
 
 class Author:
@@ -92,7 +92,7 @@ class Author:
         is_edit = weight is Weight.SETTINGS and not entry.owner  # by an administrator or a package
         if is_edit or names.is_program(seen_as) or look.ignores(entry.path):
             return None
-        if is_masters and entry.modified < workers.began + _STARTUP:
+        if is_masters and entry.modified < workers.began + STARTUP:
             weight = Weight.SETTINGS
         stray = look.describe(entry, weight)._replace(
             is_indirect=is_indirect, is_unattributed=True, is_far=not is_own_directory

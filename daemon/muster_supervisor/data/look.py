@@ -38,7 +38,7 @@ class Look:
         self._descriptors = _DESCRIPTORS
         self._layers: set[str] = set()  # the node's paths of the containers' roots
         self._volumes: dict[str, str] = {}  # the node's path -> a container's
-        self._home = ""  # the main process's working directory, if that is named like a cache
+        self._homes: list[str] = []  # working directories that are named like a cache
         self.places: dict[str, None] = {}  # the node's paths of volumes and working directories
         self.examined: set[int] = set()  # processes
         self.on_store: set[str] = set()
@@ -47,14 +47,14 @@ class Look:
         self.doubts: list[Doubt] = []
         self.mismatches: dict[Mismatch, None] = {}
 
-    def add_process(self, pid: int) -> None:
-        """Add the open files, the mounts and the working directory of a process.
-
-        The first must be the service's oldest.
-        """
+    def add_daemon(self, pid: int) -> None:
+        """Take a process that has come with the service's start; call it before `add_process`."""
         cwd = files.read_link(pid, "cwd")
-        if not (self.examined or names.is_shared(cwd)) and names.guess_folder(cwd) is Guess.CACHE:
-            self._home = cwd
+        if names.guess_folder(cwd) is Guess.CACHE and not names.is_shared(cwd):
+            self._homes.append(cwd)
+
+    def add_process(self, pid: int) -> None:
+        """Add the open files, the mounts and the working directory of a process."""
         self.examined.add(pid)
         key = files.read_link(pid, "ns/mnt") + files.read_link(pid, "root")
         if key not in self._views:
@@ -67,6 +67,7 @@ class Look:
         for file in opened:
             if mount := by_id.get(file.mount_id):
                 self._add_file(file, mount, pid)
+        cwd = files.read_link(pid, "cwd")
         holder = mounts.holding(view, Path(cwd))
         if not names.is_shared(cwd) and holder and (place := self._node.locate(holder, cwd)):
             self.places[place[1]] = None
@@ -85,8 +86,7 @@ class Look:
     def guess(self, seen_as: str) -> Guess | None:
         """Return what a path says. Where a service works, it may keep anything, as BIND does."""
         kind = names.guess(seen_as)
-        is_at_home = kind is Guess.CACHE and self._home
-        return names.guess(names.within(seen_as, [self._home])) if is_at_home else kind
+        return names.guess(names.within(seen_as, self._homes)) if kind is Guess.CACHE else kind
 
     def add(self, stray: Stray, seen_as: str, *, is_synchronous: bool = False) -> None:
         """Add a changed file of the service, as a doubt if its path says that it could be lost."""

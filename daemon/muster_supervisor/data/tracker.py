@@ -11,7 +11,7 @@ from muster_common.model.reports import unconfirmed
 from muster_common.model.reports.local_data import Cause
 from muster_common.model.reports.unit_reports import Report
 from muster_supervisor.data import configuration, files, helpers, names, rules
-from muster_supervisor.data.authorship import Author
+from muster_supervisor.data.authorship import STARTUP, Author
 from muster_supervisor.data.confirmation import Confirmation
 from muster_supervisor.data.doubts import Doubts
 from muster_supervisor.data.files import Entry
@@ -32,6 +32,7 @@ UNIT_PROPERTIES = (
 )
 # The bounds of one look.
 _PROCESSES, _ENTRIES, _STRAYS, _HINTS = 32, 500, 10, 40
+_DAEMONS = 4  # processes; a wrapper script may come first
 _SEARCH_TURNS = 20  # looks after which the search of its own directories begins again
 _LAST_STEPS = 4  # of that search, after a stop
 _HINT_TURNS = {3, 10}  # a new service may still create its directories
@@ -111,6 +112,9 @@ class Tracker:
         first = self._turn * _PROCESSES % len(own) if len(own) > _PROCESSES else 0
         chosen = [*own[:1], *(own[first:] + own[:first])[: _PROCESSES - 1]]
         look = Look(node, self._resolve_directories(node), ignored, self.began)
+        for process in own[:_DAEMONS]:
+            if process.started < own[0].started + STARTUP:
+                look.add_daemon(process.pid)
         for process in dict.fromkeys(chosen):
             look.add_process(process.pid)
         self._find_places(look, own, node)

@@ -187,9 +187,11 @@ def test_beside_a_written_directory_only_an_empty_one_is_named(node):
     assert f"write to {WRONG}" in node.warnings()[UNWRITTEN]
 
 
-def test_journal_in_a_working_directory_named_like_a_cache_is_an_error(node):
+@pytest.mark.parametrize("wrapper", ["{}", "({}; exec sleep 600) &"])
+def test_journal_in_a_working_directory_named_like_a_cache_is_an_error(node, wrapper):
     node.mount(WRONG)
-    node.start("cd /var/cache/zones; echo x > example.jnl")
+    node.start(wrapper.format("cd /var/cache/zones; echo x > example.jnl"))
+    node.sh("until [ -s /var/cache/zones/example.jnl ]; do sleep .05; done")
     assert node.turns() == {"/var/cache/zones": Cause.STORE_UNUSED}
 
 
