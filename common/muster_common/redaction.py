@@ -200,7 +200,8 @@ def redact_urls(text: str, kept_hosts: Container[str] = (), *, only_web: bool = 
             return f"{scheme}{HIDDEN}{punctuation}"
         if rest.removesuffix(punctuation) in {"", "/"}:
             return start + rest
-        return f"{start}/{HIDDEN}{punctuation}"
+        quote = "'" if f"'{HIDDEN}" in rest else ""  # of a word from `_quoted`
+        return f"{start}/{quote}{HIDDEN}{punctuation}"
 
     return _URL.sub(shorten, text) if "://" in text else text
 

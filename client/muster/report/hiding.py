@@ -18,7 +18,10 @@ _COMMAND = re.compile(r"health|check|cmdline_options|(.*[_-])?(cmd|command|opts|
 _TAG = re.compile(r"<(?P<end>/?)(?P<kind>alert|recipient|nvpair)(?![\w-])[^<>]*>")
 _NAME, _VALUE = (re.compile(rf'(?<= {name}=")[^"]*') for name in ("name", "value"))
 # An option in a plan's description of an element, and in Pacemaker's log of a change.
-_DESCRIBED = re.compile(r"\(nvpair name=(?P<name>\S+) value=(?P<value>.*?)(?=\)+(?: \(|$))")
+_DESCRIBED = re.compile(
+    r"\(nvpair name=(?P<name>\S+) value=(?P<value>.*?)"
+    r"(?=\)+(?: \((?:nvpair|recipient|operations|\w+_attributes) |$))"
+)
 _DESCRIBED_RECIPIENT = re.compile(r"(?<=\(recipient value=)(?:\(hidden\)|[^\s()])+")
 _CHANGED = re.compile(
     r"(?P<start>(?P<alert>/alerts/\S{0,512})?-(?P<name>\w{1,64})'\]: +@value=)(?P<value>.*)"

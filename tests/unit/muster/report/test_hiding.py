@@ -36,7 +36,7 @@ PLACES = [
     *({"recipient": each} for each in RECIPIENTS),
     *({"check": each} for each in CHECKS),
     {"option": "{}"},
-    {"option": "two words {}"},
+    {"option": "two (words) (and {})"},
     {"run_opts": "--rm -e LICENSE={}"},
 ]
 
@@ -117,6 +117,13 @@ def test_what_helps_a_reader_stays():
         {"health": "smbclient (hidden)"},
         {"health": "http://h:80/(hidden)"},
     ]
+
+
+def test_quoted_command_keeps_its_other_words():
+    command = "pcs resource update a 'health=http://h/up?'(hidden) unit=a"
+    hidden = Hider().hide_text(command)
+    assert hidden == "pcs resource update a 'health=http://h/'(hidden) unit=a"
+    assert Hider().hide_text(hidden) == hidden
 
 
 @pytest.mark.parametrize("login", [PLAIN, f"{PLAIN}:x", f"me:{PLAIN}"])
