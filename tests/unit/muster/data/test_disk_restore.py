@@ -275,6 +275,14 @@ def test_power_cut_at_each_step_leaves_one_volume_in_service_and_deletes_none(wo
 
 
 @in_thread
+def test_restore_of_an_unencrypted_disk_is_encrypted(world):
+    for each in (*world.estate.volumes.values(), *world.estate.snapshots.values()):
+        each.encrypted = False
+    world.restore()
+    assert world.estate.volumes[world.volume].encrypted
+
+
+@in_thread
 def test_restore_copies_the_settings_and_undo_goes_back_and_forth(world):
     before = deepcopy(world.live)
     world.restore()
