@@ -159,7 +159,7 @@ class Unit(_Systemd):
             self.data = "/var/lib/ledger"
             spec += _DATA.format(self.data, "ext4")
         else:
-            spec += "data = []\n"
+            spec += "data = false\n"
         files = {
             "/usr/local/bin/ledger": _LEDGER,
             "/etc/systemd/system/ledger.service": "[Service]\nTimeoutStopSec=150\n"

@@ -129,7 +129,7 @@ def test_check_names_the_setting(text, name):
 
 
 def test_setting_among_the_options_is_refused_offline():
-    content = f'{HEAD}shared_buffers = "512MB"'.encode()
+    content = f'{HEAD}archive = "none"\nshared_buffers = "512MB"'.encode()
     [problem] = checker.check(content, "muster.toml", checker.Given(), build=False).problems
     assert problem.code == DATABASE_OPTION_UNKNOWN.code
 

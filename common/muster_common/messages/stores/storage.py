@@ -6,8 +6,8 @@ DATA_UNDECLARED = Message(
     "storage-data-undeclared",
     "the spec does not say whether {resource} keeps files",
     "any that it keeps stay behind at a failover, and are deleted with their node",
-    'add data = {{ directory = "DIRECTORY", on = "NAME" }} to it, with a [[shared_disk]] or'
-    " [[efs]] of that name; or data = [] if it keeps none (docs/workloads.md)",
+    'add data = {{ directory = "/srv/app", on = "NAME" }} with its directory, and a'
+    " [[shared_disk]] or [[efs]] of that name; or data = [] if it keeps none (docs/workloads.md)",
     Severity.WARNING,
 )
 ARCHIVE_UNDECLARED = Message(

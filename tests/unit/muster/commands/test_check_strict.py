@@ -30,10 +30,10 @@ def severities(report):
 
 
 @pytest.mark.parametrize("edition", [None, 1, 4, 6])
-def test_guess_about_a_directory_fails_a_strict_check(check, edition):
+def test_guess_about_a_directory_fails_any_check(check, edition):
     text = service(ON_EFS, "systemd:jenkins", edition)
     text = text.replace("[fencing]", '[fencing]\nagent = "fence_muster"')
-    assert severities(check(text, "--zones=a,b,c"))["storage-usual-directory-stays"] == "warning"
+    assert severities(check(text, "--zones=a,b,c"))["storage-usual-directory-stays"] == "error"
     report = check(text, "--strict", "--zones=a,b,c")
     assert (severities(report)["storage-usual-directory-stays"], report["valid"]) == (
         "error",

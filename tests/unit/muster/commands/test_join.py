@@ -302,7 +302,7 @@ def test_invalid_spec_is_reported_before_musterd_is_called(accepting, context):
 def test_a_spec_may_rely_on_the_tags_and_the_user_data(context, tmp_path, monkeypatch):
     user_data, path = tmp_path / "user-data.toml", Path(context.spec_file)
     monkeypatch.setattr("muster_spec.spec.loader.USER_DATA_FILE", user_data)
-    user_data.write_text('[[resource]]\nid = "a"\nagent = "systemd:a"\nhealth = false\n')
+    user_data.write_text('[[resource]]\nid = "a"\nagent = "systemd:a"\nhealth = false\ndata = []\n')
     path.parent.mkdir(exist_ok=True)
     path.write_text(
         'tag = [{ id = "all", resources = ["a"] }]\n'

@@ -10,7 +10,9 @@ from muster_helper.bootstrap.trial_build import validate
 from muster_spec.protocol.helper_protocol import ValidateParams
 from refused import refused
 
-RESOURCES = "".join(f'[[resource]]\nid = "{name}"\nagent = "systemd:{name}"\n' for name in "abc")
+RESOURCES = "".join(
+    f'[[resource]]\nid = "{name}"\nagent = "systemd:{name}"\ndata = []\n' for name in "abc"
+)
 ORDER = '[[constraint]]\ntype = "order"\nfirst = "a"\nthen = "b"\n'
 
 

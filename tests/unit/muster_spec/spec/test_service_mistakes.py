@@ -114,9 +114,10 @@ def test_target_port_of_the_service_is_refused(check):
     [("shop.container", "shop,"), ("shop.pod", "shop-pod,"), ("compose.yaml", "the unit")],
 )
 def test_file_name_in_place_of_a_unit_gets_a_warning(file, meant):
-    [problem] = report(service(f'health = "{URL}"', f"systemd:{file}")).problems
+    keys = f'health = "{URL}"\ndata = []'
+    [problem] = report(service(keys, f"systemd:{file}")).problems
     assert (problem.code, f"name {meant}" in problem.fix) == (messages.UNIT_NAMES_FILE.code, True)
-    assert report(service(f'health = "{URL}"', f"systemd:{file}.service")).problems == ()
+    assert report(service(keys, f"systemd:{file}.service")).problems == ()
 
 
 def test_data_counts_towards_the_limit_of_resources():
