@@ -88,8 +88,8 @@ def test_removal_knows_every_kind_of_the_module():
         lb_target_group_attachment s3_object secretsmanager_secret_version
         efs_mount_target vpc_security_group_egress_rule vpc_security_group_ingress_rule"""
     turned_off = """cloudwatch_metric_alarm dlm_lifecycle_policy
-        network_interface network_interface_attachment
-        route sns_topic sns_topic_subscription"""
+        network_interface_attachment
+        sns_topic sns_topic_subscription"""
     text = "".join(each.read_text() for each in deployment.MODULE.glob("*.tf"))
     kinds = set(re.findall(r'^resource "(aws_\w+)"', text, re.M))
     kinds |= {"aws_ebs_volume", "aws_ebs_snapshot"}  # the nodes and `muster data` create them
@@ -197,7 +197,11 @@ def test_other_watchdog_devices_differ(devices, differ):
     assert results.named(DIFFERS) == [f"watchdog-{each}" for each in differ]
 
 
-SITE = deployment.Site("eu-west-1", "vpc-1", (), (), (), "t3.small", Path("muster.deb"), None)
+OVERLAY = {"kind": "overlay", "private_ip": "192.168.100.10", "group": "overlay"}
+OVERLAY |= {"route_tables": ["rtb-0123456789abcdef0"]}
+SITE = deployment.Site(
+    "eu-west-1", "vpc-1", (), (), (), "t3.small", Path("muster.deb"), None, OVERLAY
+)
 
 
 @pytest.mark.parametrize(

@@ -68,6 +68,7 @@ class Site:
         package: installed at boot; None if the image has muster.
         image_id: None for the stock image that suits the package.
         blocks: the VPC's CIDR blocks.
+        overlay: the second cluster's address, once it is reserved.
     """
 
     region: str
@@ -78,6 +79,7 @@ class Site:
     instance_type: str
     package: Path | None
     image_id: str | None
+    overlay: dict[str, Any] | None = None
 
     @property
     def has_efs(self) -> bool:
@@ -105,6 +107,8 @@ def data_spec(site: Site, owner: Owner, disk_gib: int = DISK_GIB) -> dict[str, A
         "shared_disk": [{"name": DISK, "create": create}],
         "resource": [{**_SERVICE, "data": data}],
     }
+    if site.overlay:
+        spec["address"] = [site.overlay]
     if site.has_efs:
         spec["efs"] = [{"name": EFS}]
         data.append({"directory": EFS_DIRECTORY, "on": EFS})
@@ -162,7 +166,7 @@ def root_module(
         inputs["launch_after"] = "${aws_s3_bucket.archive.id}"
     # Only a path that begins with a dot is used in place.
     source = f"./{os.path.relpath(MODULE, folder.resolve())}"
-    # The spec has no overlay address, so the module does not grant this. A dry run tries it.
+    # Without an overlay address, the module does not grant this. A dry run tries it.
     statement = statements.source_check(statements.Scope(site.region, "*", owner.cluster))
     policy = json.dumps({"Version": "2012-10-17", "Statement": [statement]})
     granted = {"role": "${module.cluster.role_name}", "policy": policy}

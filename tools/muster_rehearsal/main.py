@@ -168,6 +168,7 @@ def _plan(aws: Aws, options: argparse.Namespace, site: Site | None) -> list[str]
             f"in        {site.vpc_id}: {', '.join(site.subnet_ids)}",
             "runs      muster doctor, muster drill, the measurements, and a node's replacement",
             f"then      {SIZE} new nodes with a shared disk of 4 GiB, its restore and its growth",
+            "          an overlay address: one route and a tag in the first subnet's route table",
             *["          an EFS file system and a vault, a backup and a restore"] * site.has_efs,
             *["          PostgreSQL and a bucket, a backup and a restore"] * site.has_archive,
         ]

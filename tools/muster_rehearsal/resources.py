@@ -10,6 +10,7 @@ from functools import partial
 from typing import Any
 
 from muster.aws import Answer, Aws, RefusedByAwsError
+from muster_rehearsal import overlay
 from muster_rehearsal.ownership import TAG
 
 CLUSTER_TAG = "muster:cluster"
@@ -97,6 +98,21 @@ def _bin_rules(aws: Aws, cluster: str) -> Iterator[Resource]:
             )
             delete = partial(call, "delete_rule", Identifier=each["Identifier"])
             yield Resource(each["Identifier"], tags, delete)
+
+
+def _routes(aws: Aws, _cluster: str) -> Iterator[Resource]:
+    return (Resource(*each) for each in overlay.list_routes(aws))
+
+
+def _interfaces(aws: Aws, _cluster: str) -> Iterator[Resource]:
+    """List the route's first target. An attached interface goes with its instance."""
+    for each in aws.each(
+        "ec2", "describe_network_interfaces", "NetworkInterfaces", Filters=_TAGGED
+    ):
+        name = each["NetworkInterfaceId"]
+        delete = partial(aws.call, "ec2", "delete_network_interface", NetworkInterfaceId=name)
+        if each["Status"] == "available":
+            yield Resource(name, _tags(each.get("TagSet", [])), delete)
 
 
 def _volumes(aws: Aws, _cluster: str) -> Iterator[Resource]:
@@ -308,6 +324,8 @@ KINDS: dict[str, Lister] = {
     "aws_cloudwatch_event_rule": _rules,
     "aws_autoscaling_group": _groups,
     "aws_instance": _instances,
+    "aws_route": _routes,
+    "aws_network_interface": _interfaces,
     "aws_ebs_volume": _volumes,
     "aws_ebs_snapshot": _snapshots,
     "aws_cloudformation_stack": _stacks,

@@ -4,6 +4,7 @@ import tempfile
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -13,7 +14,7 @@ from muster.image.remote import Nodes
 from muster.workstation import instances
 from muster_api.json_fields import Document, decode, rows, text
 from muster_common.process import Result
-from muster_rehearsal import deployment, nodes, programs, resources, with_disk
+from muster_rehearsal import deployment, nodes, overlay, programs, resources, with_disk
 from muster_rehearsal.clock import Clock
 from muster_rehearsal.deployment import DATABASE, DISK, DISK_GIB, EFS, SIZE, Site
 from muster_rehearsal.ownership import Owner
@@ -70,8 +71,15 @@ class Rehearsal:
         """Create a cluster with data, and restore and grow that. Raises ClientError."""
         site, owner, step = self._site, self._owner, self._report.step
         with step("disk"):
+            address = overlay.reserve(self._aws, owner, site.vpc_id, site.subnet_ids[0])
+            site = self._site = replace(site, overlay=address)
             outputs = self._launch(has_disk=True)
             self._wait_until_healthy()
+        if address:
+            with step("overlay"):  # healthy means that the route leads to the holder
+                self._run_doctor("doctor_with_overlay")
+                _check(self._muster("move", overlay.GROUP))
+                self._wait_until_healthy()
         data = with_disk.DataSteps(
             self._aws, owner.cluster, lambda *words: _check(self._muster(*words)), self._timeout
         )
@@ -125,12 +133,12 @@ class Rehearsal:
             self._save_consoles()
             raise
 
-    def _run_doctor(self) -> None:
+    def _run_doctor(self, key: str = "doctor") -> None:
         done = self._muster("doctor", "--json")
         document = _document(done)
         nodes.record_permissions(document, self._report.results)
         found = [each for each in rows(document, "checks") if text(each, "outcome") != "ok"]
-        self._report.facts["doctor"] = found
+        self._report.facts[key] = found
         failed = [text(each, "what") for each in found if text(each, "outcome") == "error"]
         _check(done, "; ".join(failed))
 

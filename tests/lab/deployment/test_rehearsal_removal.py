@@ -14,8 +14,8 @@ from fake_ec2.testing import timing as timing
 from inventory import inventory
 from muster.aws import Aws
 from muster.errors import ClientError
-from muster_rehearsal import removal
-from muster_rehearsal.ownership import Owner
+from muster_rehearsal import overlay, removal
+from muster_rehearsal.ownership import TAG, Owner
 from muster_rehearsal.resources import KINDS
 from rehearsed import SteppingClock, use_region
 
@@ -55,6 +55,14 @@ def create_network(aws, estate, name, tags):
     template = {"LaunchTemplateName": name, "LaunchTemplateData": data}
     aws.call("ec2", "create_launch_template", **template, **tagged("launch-template"))
     aws.call("ec2", "run_instances", MinCount=1, MaxCount=1, **data)
+    target = aws.call(
+        "ec2", "create_network_interface", SubnetId=subnets[0], **tagged("network-interface")
+    )["NetworkInterface"]["NetworkInterfaceId"]
+    for run in (each["Value"] for each in tags if each["Key"] == TAG):
+        address = overlay.reserve(aws, Owner(*run.split("/")), estate.vpc_id, subnets[0])
+        route = {"DestinationCidrBlock": f"{address['private_ip']}/32"}
+        route |= {"RouteTableId": address["route_tables"][0], "NetworkInterfaceId": target}
+        aws.call("ec2", "create_route", **route)
     zone = estate.subnets[subnets[0]].zone
     volume = aws.call("ec2", "create_volume", AvailabilityZone=zone, Size=1, **tagged("volume"))
     aws.call("ec2", "create_snapshot", VolumeId=volume["VolumeId"], **tagged("snapshot"))
@@ -128,7 +136,7 @@ async def test_cluster_with_the_same_name_is_refused_and_kept(region, account):
     def test():
         create(account, region.estate, NAME, {})
         before = inventory()
-        for kind in KINDS:
+        for kind in KINDS.keys() - {"aws_route"}:  # a route has no cluster's name
             with pytest.raises(ClientError):
                 removal.refuse_taken_name(account, NAME, [kind])
         assert remove(account, Owner(NAME)) == set()
