@@ -3,6 +3,9 @@
 A hold is a location constraint, so Pacemaker enforces it without muster. It bans every node that
 lacks an attribute of the holder. That attribute goes when the node is removed, so the hold outlasts
 its node, and a replacement with the same name does not pass for it.
+
+While the service runs, what it runs with, such as its store, gets an *anchor* to the same node.
+Otherwise the failure of another service could take that away, and so stop this one.
 """
 
 from collections.abc import Callable, Collection, Iterable, Iterator
@@ -20,10 +23,12 @@ from muster_common.pacemaker.attributes import ONLY_COPY, RELEASED
 from muster_common.pacemaker.cib_reader import pairs
 from muster_common.safety import local_data
 
+_LOCATIONS = "configuration/constraints/rsc_location"
 GRACE = 300.0  # seconds in which a released service must begin to stop
 # After a restart, the same node would lack these files too.
 _FUTILE = (OF_MOUNTS - {Cause.OWN_VIEW}) | {Cause.LEFT_BEHIND}
 _RULE = "_rule"  # crm_mon may show the rule's id; no host name ends like this
+_ANCHOR = "_with-"  # between the id of a hold and the resource that is anchored
 _ACTIVE = "[@operation!='stop'][@rc-code='0' or @rc-code='193']"  # 193 is pending
 
 
@@ -33,17 +38,24 @@ class Hold(NamedTuple):
     Attributes:
         directories: what it keeps there.
         is_lost: the node has been removed; another may have its name now.
+        anchored: the resources and groups that stay with it.
     """
 
     resource: str
     node: str
     directories: tuple[str, ...] = ()
     is_lost: bool = False
+    anchored: frozenset[str] = frozenset()
 
     @property
     def constraint(self) -> str:
         """The id of its constraint."""
         return f"{ONLY_COPY}{self.resource}-on-{self.node}"
+
+    @property
+    def anchors(self) -> dict[str, str]:
+        """The resources in `anchored`, by the ids of their constraints."""
+        return {f"{self.constraint}{_ANCHOR}{each}": each for each in sorted(self.anchored)}
 
     @property
     def value(self) -> str:
@@ -54,14 +66,16 @@ class Hold(NamedTuple):
 def read(cib: Element) -> tuple[Hold, ...]:
     """Return the holds in a CIB."""
     holds = []
-    for each in cib.iterfind("configuration/constraints/rsc_location"):
+    for each in cib.iterfind(_LOCATIONS):
         resource = each.get("rsc", "")
         if node := _parse_node(each.get("id", ""), resource):
             term = each.find(f"rule/expression[@attribute='{ONLY_COPY}{resource}']")
             value = "" if term is None else term.get("value", "")
             directories = tuple(unquote(x, errors="surrogateescape") for x in value.split(":"))
             is_lost = _read_attributes(cib, node).get(ONLY_COPY + resource) != value
-            holds.append(Hold(resource, node, directories, is_lost))
+            parts = (name.partition(_ANCHOR)[::2] for name in _list_anchors(cib))
+            anchored = frozenset(name for owner, name in parts if owner == each.get("id"))
+            holds.append(Hold(resource, node, directories, is_lost, anchored))
     return tuple(holds)
 
 
@@ -111,14 +125,17 @@ def follow(
         if release and _is_released(cib, node, resource, release, now):
             continue
         if reasons:
-            wanted = Hold(resource, node, tuple(sorted({each.directory for each in reasons})))
+            directories = tuple(sorted({each.directory for each in reasons}))
+            wanted = Hold(resource, node, directories)
+            if is_running(cib, wanted):
+                wanted = wanted._replace(anchored=_list_needed(cib, resource, node))
             # A second hold would leave the service no node at all.
-            if present in ([], [own]) and own != wanted:
+            if present in ([], [own]) and not _covers(own, wanted):
                 yield from _place(cib, wanted, reasons, release)
         elif own is not None:
             # A stop changes some errors into others, and that must not start a failover.
             if not errors or is_running(cib, own):
-                yield live.delete_location(own.constraint)
+                yield from delete(own)
         elif ONLY_COPY + resource in attributes:
             yield live.set_attribute(node, ONLY_COPY + resource, None)
         if release:
@@ -144,7 +161,19 @@ def release(cib: Element, holds: Iterable[Hold], now: float) -> Iterator[live.Co
         if last is not None and not hold.is_lost:  # or its supervisor would restore the hold
             value = f"{last.get('last-rc-change', '0')} {now:.0f}"
             yield live.set_attribute(hold.node, RELEASED + hold.resource, value)
-        yield live.delete_location(hold.constraint)
+        yield from delete(hold)
+
+
+def delete(hold: Hold) -> Iterator[live.Command]:
+    """Yield the commands that delete the constraints of a hold."""
+    return map(live.delete_location, (*hold.anchors, hold.constraint))
+
+
+def list_needless_anchors(cib: Element) -> list[str]:
+    """Return the ids of the anchors that protect no service, and would only delay others."""
+    active = (x for x in read(cib) if _is_present(cib, x) and not _has_stopped(cib, x))
+    needs = (x._replace(anchored=_list_primaries(cib, x.resource)) for x in active)
+    return sorted({*_list_anchors(cib)} - {name for each in needs for name in each.anchors})
 
 
 def describe_move(hold: Hold) -> Problem:
@@ -157,7 +186,7 @@ def describe_move(hold: Hold) -> Problem:
 
 def without(cib: Element, holds: Iterable[Hold]) -> Element:
     """Return a copy of a CIB in which these holds are released."""
-    changed, names = deepcopy(cib), {each.constraint for each in holds}
+    changed, names = deepcopy(cib), {x for each in holds for x in (each.constraint, *each.anchors)}
     for section in changed.iterfind("configuration/constraints"):
         section[:] = [each for each in section if each.get("id") not in names]
     return changed
@@ -166,6 +195,45 @@ def without(cib: Element, holds: Iterable[Hold]) -> Element:
 def _parse_node(constraint: str, resource: str) -> str:
     prefix = Hold(resource, "").constraint
     return constraint.removeprefix(prefix) if constraint.startswith(prefix) else ""
+
+
+def _list_anchors(cib: Element) -> list[str]:
+    names = (each.get("id", "") for each in cib.iterfind(_LOCATIONS))
+    return [name for name in names if name.startswith(ONLY_COPY) and _ANCHOR in name]
+
+
+def _list_primaries(cib: Element, resource: str) -> frozenset[str]:
+    """Return a service's group, and what it must run with. A clone runs on other nodes too."""
+    tops = (x for x in cib.iterfind("configuration/resources/*") if x.tag in {"primitive", "group"})
+    top_of = {x.get("id"): top.attrib["id"] for top in tops for x in (top, *top.iter("primitive"))}
+    links = [
+        (top_of.get(each.get("rsc")), top_of[each.get("with-rsc")])
+        for each in cib.iterfind("configuration/constraints/rsc_colocation")
+        if each.get("score") in {"INFINITY", "+INFINITY"} and each.get("with-rsc") in top_of
+        if each.get("node-attribute", "#uname") == "#uname"
+    ]
+    found = {top_of.get(resource, resource)}
+    while more := {primary for dependent, primary in links if dependent in found} - found:
+        found |= more
+    return frozenset(found - {resource})
+
+
+def _list_needed(cib: Element, resource: str, node: str) -> frozenset[str]:
+    """Return the primaries that run on no other node: an anchor must not move anything."""
+    elsewhere = {
+        top.get("id")
+        for top in cib.iterfind("configuration/resources/*")
+        for each in top.iter("primitive")
+        for where, last in _find_last_operations(cib, each.get("id", "")).items()
+        if where != node and _has_started(last)
+    }
+    return _list_primaries(cib, resource) - elsewhere
+
+
+def _covers(own: Hold | None, wanted: Hold) -> bool:
+    if own is None:
+        return False
+    return own.directories == wanted.directories and own.anchored >= wanted.anchored
 
 
 def _is_present(cib: Element, hold: Hold) -> bool:
@@ -187,6 +255,12 @@ def _find_last_operations(cib: Element, resource: str) -> dict[str, Element]:
 
 def _has_started(last: Element) -> bool:
     return last.get("operation") != "stop" and last.get("rc-code") == "0"
+
+
+def _has_stopped(cib: Element, hold: Hold) -> bool:
+    """A restart, whose actions are pending, does not count."""
+    last = _find_last_operations(cib, hold.resource).get(hold.node)
+    return last is None or not (_has_started(last) or last.get("rc-code") == "193")
 
 
 def _is_released(cib: Element, node: str, resource: str, release: str, now: float) -> bool:
@@ -223,7 +297,11 @@ def _place(
     values = {ONLY_COPY + hold.resource: hold.value, **{x.name: x.value for x in reasons}}
     change = Element("configuration")
     SubElement(change, "nodes").append(_describe_attributes(entry, values))
-    SubElement(change, "constraints").append(_describe_constraint(hold))
+    constraints = SubElement(change, "constraints")
+    own = {"#uname": hold.node}
+    files = {ONLY_COPY + hold.resource: hold.value}
+    constraints.append(_describe_ban(hold.constraint, hold.resource, own | files))
+    constraints.extend([_describe_ban(name, each, own) for name, each in hold.anchors.items()])
     last = f"//lrm_rsc_op[@id='{hold.resource}_last_0']"
     key = _find_last_operations(cib, hold.resource)[hold.node].get("transition-magic")
     # The service has not moved since the read, and nobody has released it.
@@ -250,12 +328,11 @@ def _describe_attributes(entry: Element, values: dict[str, str]) -> Element:
     return node
 
 
-def _describe_constraint(hold: Hold) -> Element:
-    name = hold.constraint
-    location = Element("rsc_location", id=name, rsc=hold.resource)
+def _describe_ban(name: str, resource: str, required: dict[str, str]) -> Element:
+    """Return a constraint against the nodes that lack one of these attributes."""
+    location = Element("rsc_location", id=name, rsc=resource)
     rule = SubElement(location, "rule", {"boolean-op": "or"}, id=name + _RULE, score="-INFINITY")
-    terms = {"node": ("#uname", hold.node), "files": (ONLY_COPY + hold.resource, hold.value)}
-    for part, (attribute, value) in terms.items():
+    for number, (attribute, value) in enumerate(required.items()):
         term = {"attribute": attribute, "operation": "ne", "value": value}
-        SubElement(rule, "expression", term, id=f"{name}_{part}")
+        SubElement(rule, "expression", term, id=f"{name}_{number}")
     return location

@@ -31,8 +31,9 @@ class Upkeep:
         marks = [each for each in local_data.read(cib) if each.node == self._node]
         self._write(only_copy.follow(cib, self._node, marks, now))
         if crm_mon.current_dc(status) == self._node:
-            answered = only_copy.list_answered(cib, is_declared)
-            self._write(live.delete_location(each.constraint) for each in answered)
+            self._write(map(live.delete_location, only_copy.list_needless_anchors(cib)))
+            for each in only_copy.list_answered(cib, is_declared):
+                self._write(only_copy.delete(each))
 
     def anticipate(self, marks: Collection[LocalData], now: float) -> None:
         """Follow the reports that the node is about to have, before status can show them."""
