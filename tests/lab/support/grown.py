@@ -16,6 +16,7 @@ from observe import (
     said,
     status,
     until,
+    wait_until,
 )
 
 FILES = ("/etc/corosync/corosync.conf", "/etc/corosync/authkey", "/etc/pacemaker/authkey")
@@ -77,6 +78,8 @@ def assert_one_cluster(cluster: Cluster) -> None:
     # The device drops a member last, when the rest of a departure is done.
     until(cluster.lab, first, lambda _: len(_mapped(_device(cluster))) == len(cluster.nodes))
     device = _device(cluster)
+    # A member that has just booted can be online before its pcsd has started.
+    wait_until(cluster.lab, lambda: _pcsd_runs(cluster), "pcsd runs on every member")
     for node in cluster.nodes:
         assert said(cluster.lab, node.instance_id, "sha256sum", *FILES) == expected
         assert f"{node.hostname}:{node.instance_id}" in device
@@ -84,6 +87,12 @@ def assert_one_cluster(cluster: Cluster) -> None:
         assert sorted(re.findall(r"(\S+): Online", pcsd)) == sorted(
             n.hostname for n in cluster.nodes
         )
+
+
+def _pcsd_runs(cluster: Cluster) -> bool:
+    command = ("systemctl", "is-active", "--quiet", "pcsd")
+    asked = (cluster.lab.run(node.instance_id, *command, check=False) for node in cluster.nodes)
+    return all(done.returncode == 0 for done in asked)
 
 
 def until_rebooted(lab: Lab, before: Mapping[str, int | None], patience: float = PATIENCE) -> None:
