@@ -169,6 +169,6 @@ def test_node_starts_the_guard_and_works_without_it(unit: str) -> None:
 
 @pytest.mark.parametrize("key", ["ExecStartPost", "ExecReload", "ExecStopPost"])
 def test_guard_outlasts_whatever_nftables_does(key: str) -> None:
-    reload = f"-/bin/systemctl --no-block try-reload-or-restart {GUARD}"
+    reload = f"-/bin/sh -c 'systemctl --no-block try-reload-or-restart {GUARD}'"
     assert reload in values("nftables.service.d/muster.conf", key)
     assert values(GUARD, "(?:PartOf|BindsTo|Requires)") == []
