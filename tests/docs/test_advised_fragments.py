@@ -79,6 +79,7 @@ OPTIONS = {
         "archive",
         "create_roles",
         "min_copies",
+        "require_tls",
         "secret_id",
     },
     ("resource", 2, "options"): {"AUTOMATED_REGISTER", "MINIMAL_PROBE"},
