@@ -57,6 +57,7 @@ def _prepare(node, server, former):
         discard=lambda: node.files.remove(_FOLDER),
     )
     plan = SimpleNamespace(copy=copy, former=former, record=record, had_primary=False, end=wal[-1])
+    plan.former_owner = ""
     node.files.put(_PLAN, plan)
     return record
 
