@@ -104,7 +104,8 @@ class Author:
         if entry.modified < self._first_boot or not self._names(entry.path):
             return False
         seen_as = look.as_seen(entry.path)
-        if names.is_ignored(seen_as) or look.guess(seen_as) or look.ignores(entry.path):
+        is_excused = names.is_ignored(seen_as) or names.is_seed(seen_as) or look.guess(seen_as)
+        if is_excused or look.ignores(entry.path):
             return False
         if names.is_key(seen_as):
             return entry.path in self.configured or names.is_below_any(entry.path, self.places)

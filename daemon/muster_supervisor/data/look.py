@@ -56,9 +56,11 @@ class Look:
     def add_process(self, pid: int) -> None:
         """Add the open files, the mounts and the working directory of a process."""
         self.examined.add(pid)
-        key = files.read_link(pid, "ns/mnt") + files.read_link(pid, "root")
-        if key not in self._views:
-            self._views[key] = files.read_mounts(pid)
+        space = files.read_link(pid, "ns/mnt")
+        if (key := space + files.read_link(pid, "root")) not in self._views:
+            # A mere chroot, as of Postfix, is no container: /proc shows the node's paths for it.
+            is_plain = space == files.read_link(1, "ns/mnt")
+            self._views[key] = self._node.table if is_plain else files.read_mounts(pid)
             self._add_view(self._views[key])
         view = self._views[key]
         opened, examined = files.list_open_files(pid, max(self._descriptors // 2, 64))
@@ -91,7 +93,7 @@ class Look:
     def add(self, stray: Stray, seen_as: str, *, is_synchronous: bool = False) -> None:
         """Add a changed file of the service, as a doubt if its path says that it could be lost."""
         path = names.within(stray.path, self._tops) if stray.is_hidden else seen_as
-        if names.is_ignored(path):
+        if names.is_ignored(path) or names.is_seed(path):
             return
         if (kind := self.guess(path)) is None:
             self.strays.append(stray)

@@ -27,14 +27,14 @@ _IGNORED_TREES = re.compile(
         )(?:/|$)""",
     re.VERBOSE,
 )
-# What a crash, an editor, a shell or a runtime leaves, and the seeds of random numbers.
+# What a crash, an editor, a shell or a runtime leaves.
 _IGNORED_FILE = re.compile(
     r"""  .*\.(?: swp | pyc | hprof ) | .*~ | core (?: \.\d+ )? | .*crash\.dump
         | \.(?: muster-.* | .*_history | lesshst | viminfo | wget-hsts | rnd )
-        | prng[._-].* | random[._-]?seed
     """,
     re.VERBOSE | re.IGNORECASE,
 )
+_SEED_FILE = re.compile(r"/(?:prng[._-][^/]*|random[._-]?seed)$")
 # By the file system hierarchy standard, or by custom. nginx buffers requests.
 _FOLDERS = {
     Guess.LOG: re.compile(r"/\.?logs?(?=/|$)", re.IGNORECASE),
@@ -152,6 +152,11 @@ def to_series(path: str) -> str:
 def is_key(path: str) -> bool:
     """Return True for the usual names of a key or another secret."""
     return _KEY_FILE.fullmatch(path.rpartition("/")[2]) is not None
+
+
+def is_seed(path: str) -> bool:
+    """Return True for the seed of a random number generator. Any node can make a new one."""
+    return _SEED_FILE.search(path) is not None
 
 
 def is_packed(path: str) -> bool:

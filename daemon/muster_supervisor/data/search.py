@@ -24,6 +24,7 @@ class Search:
     def restart(self) -> None:
         """Begin again with the next step."""
         self._main, self._aside, self._step = Walk(()), Walk(()), 0
+        self._deferred = {}
 
     def advance(
         self, tops: Iterable[str], admits: Callable[[str], bool], defers: Callable[[str], bool]
@@ -44,5 +45,5 @@ class Search:
         yield from self._main.advance(self._entries, is_next)
         self.empty = self._main.empty
         if self._aside.is_finished:
-            self._aside, self._deferred = Walk(self._deferred), {}
+            self._aside = Walk(self._deferred)
         yield from self._aside.advance(self._entries // 4, admits)

@@ -128,6 +128,18 @@ def test_queue_whose_files_no_look_sees_is_a_question(node):
     assert node.turns() == {OWN: Cause.BESIDE}
 
 
+def test_chroot_on_a_volume_of_its_own_is_no_container(node):
+    code = f"import os, time; os.chroot('{OWN}'); open('/mail', 'w').write('x'); time.sleep(600)"
+    wait = f"until [ -s {OWN}/mail ]; do sleep .05; done"
+    node.start(f'cd {OWN}; python3 -c "{code}" & {wait}', account=0)
+    assert node.turns() == {OWN: Cause.STORE_UNUSED}
+
+
+def test_seed_on_the_store_shows_that_its_directory_is_used(node):
+    node.start(f"echo x > {STORED}/prng_exch")
+    assert (node.turns(), node.warnings()) == ({}, {})
+
+
 def test_question_ends_as_soon_as_its_file_is_deleted(node):
     node.start(f"{USE}; echo x > {OWN}/dump")
     assert node.turns() == {OWN: Cause.BESIDE}
