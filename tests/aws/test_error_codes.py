@@ -24,6 +24,7 @@ ACTIONS = "EC2 API reference, Error codes, Client error codes for specific actio
 S3 = "S3 API reference, Error responses"
 DOCUMENTED = {
     "AuthFailure": COMMON,
+    "AuthorizationError": "SNS API reference, ListTagsForResource, Errors",
     "BucketNotEmpty": S3,
     "DryRunOperation": COMMON,
     "ExpiredToken": "STS API reference, Common error types",

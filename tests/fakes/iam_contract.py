@@ -152,5 +152,8 @@ def _knows(name: str, kind: str, key: str) -> bool:
     if kind not in types:  # of the later copy, which lists no keys
         return True
     known = {*types[kind]["condition_keys"], *types.get("", {}).get("condition_keys", [])}
+    service = name.partition(":")[0]
+    if service == "sns":  # its reference lists a topic's keys once, and not with each action
+        known.update(iam_definition[service]["resources"][kind]["condition_keys"])
     general = re.sub(r"Tag/.+", "Tag/${TagKey}", key)
     return key in GLOBAL or general in known

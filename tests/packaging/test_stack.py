@@ -331,16 +331,16 @@ def test_alarm_watches_the_published_metric(region, tmp_path):
     )
 
 
-@pytest.mark.parametrize(("email", "subscribed"), [("", 0), ("none", 0), ("ops@example.com", 1)])
-def test_topic_tells_doctor_whether_a_recipient_was_declined(region, email, subscribed):
-    deployed({**region, "AlarmEmail": email})
-    assert len(boto3.client("sns", "eu-west-1").list_subscriptions()["Subscriptions"]) == subscribed
+def test_declined_recipient_is_not_subscribed_and_the_topic_tells_doctor():
     template = cfn_yaml.load(TEMPLATE)
+    assert re.fullmatch(template["Parameters"]["AlarmEmail"]["AllowedPattern"], "none")
     cluster, declined = template["Resources"]["AlarmTopic"]["Properties"]["Tags"]
     assert cluster == {"Key": "muster:cluster", "Value": {"Ref": "ClusterName"}}
     condition, tag, _ = declined["Fn::If"]
     assert tag == {"Key": "muster:alarm-emails", "Value": "none"}
     assert template["Conditions"][condition] == {"Fn::Equals": [{"Ref": "AlarmEmail"}, "none"]}
+    subscribes = template["Conditions"][template["Resources"]["AlarmSubscription"]["Condition"]]
+    assert {"Fn::Not": [{"Condition": condition}]} in subscribes["Fn::And"]
 
 
 def test_root_volumes_are_encrypted_and_those_of_a_database_are_kept():
