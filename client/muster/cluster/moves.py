@@ -104,7 +104,10 @@ def prepare_release(resource: Trusted, to: Trusted, now: float) -> Move | None:
     Raises:
         ClientError: the destination is no node, or a constraint would be deleted.
     """
-    cib = pacemaker().cib()
+    try:
+        cib = pacemaker().cib()
+    except ClientError:  # musterd says why, when it refuses the ordinary move
+        return None
     parts = cib.iterfind("configuration/resources//*")
     named = (x for each in parts if each.get("id") == resource for x in each.iter("primitive"))
     primitives = {each.get("id", "") for each in named}

@@ -4,6 +4,7 @@ from dataclasses import replace
 from xml.etree import ElementTree
 
 import pytest
+from tests.lab.scheduler.test_only_copy import finding, publish
 from tests.lab.scheduler.test_retries import DATABASE, NODES, dummy, group, prefers
 
 from fake_node import IDENTITY
@@ -11,6 +12,7 @@ from file_cluster import FileCluster
 from formed import TAGS, form
 from muster_common.host.runner import RunResult
 from muster_common.messages.cloud import auto_scaling as messages
+from muster_common.messages.stores.local_data import ONLY_COPY
 from muster_common.model.scaling_group import Takeover
 from muster_common.pacemaker import cluster_state
 from muster_helper.maintenance import follow_group
@@ -126,3 +128,11 @@ def test_node_stays_while_no_other_could_run_its_service(prepared):
     with failed(messages.DEPARTURE_STOPS_SERVICE, resources="vip, web"):
         cluster.depart()
     assert not cluster_state.read(cluster.status()).leaving
+
+
+def test_roll_waits_at_a_service_that_is_held_with_its_files(prepared):
+    cluster = prepared(group(), prefers("g", OLD, 50))
+    publish(cluster, OLD, finding(OLD, resource="web"))
+    with failed(ONLY_COPY):
+        cluster.take_over(OLD)
+    assert (cluster.settle(), cluster.place("web")) == ([], OLD)
