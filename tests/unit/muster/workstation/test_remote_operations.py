@@ -138,7 +138,9 @@ async def test_large_spec_reaches_the_dc_encrypted_and_within_the_policy(web, tm
     needed = {action for call in web.calls for action in iam_contract.needed(call)}
     inspect = json.loads((AWS / "inspect-policy.json").read_text())["Statement"]
     needed |= {*iam_contract.allowed(inspect), "ec2:GetConsoleOutput"}  # for `status` and `wait`
-    of_disks = {x for x in iam_contract.allowed(statements) if re.search("Volume|Snapshot|Tags", x)}
+    of_disks = {
+        x for x in iam_contract.allowed(statements) if re.search("Volume|Snapshot|Tags$", x)
+    }
     assert iam_contract.allowed(statements) - of_disks == needed  # test_disk_restore.py has those
     assert [fault for one in statements for fault in iam_contract.faults(one)] == []
     assert iam_contract.unscoped(statements) == set()
