@@ -148,6 +148,7 @@ def test_upgrade_removes_unsafe_settings_of_a_running_server_and_keeps_its_tunin
     agents.monitor_until(lambda: refuses_alter_system(a), a)
 
 
+@pytest.mark.long
 def test_tuning_leaves_the_file_once_the_spec_has_it(agents, served):
     a = agents.a
     served.start()

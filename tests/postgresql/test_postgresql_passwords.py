@@ -51,6 +51,7 @@ def test_applications_password_is_in_no_view_log_or_file(agents, monkeypatch):
     assert find_traces(served, PLANTED) == []
 
 
+@pytest.mark.long
 @pytest.mark.versions
 def test_login_works_with_any_password_that_saslprep_changes_or_rejects(agents, monkeypatch):
     served, a = Served(agents, monkeypatch), agents.a

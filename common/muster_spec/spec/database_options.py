@@ -58,7 +58,8 @@ def unsafe(spec: Spec) -> Iterator[Problem]:
     for index, each in enumerate(spec.resource):
         for option, name, why, fix in _list_risks(each.options if each.agent == AGENT else {}):
             key = f"resource.{index}.options.{option}"
-            yield OPTION_UNSAFE(resource=each.id, name=name, why=why, fix=fix, key=key)
+            problem = OPTION_UNSAFE(resource=each.id, name=name, why=why, fix=fix)
+            yield replace(problem, params={**problem.params, "key": key})
 
 
 def introduced(spec: Spec, live: Mapping[str, Mapping[str, str]]) -> Iterator[Problem]:
