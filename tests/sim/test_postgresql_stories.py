@@ -68,6 +68,7 @@ def standby_gives_way_to_a_holder_that_has_removed_its_next_wal(scene):
     scene["a"].kill()
     scene.kernel.sleep(1)
     scene["a"].start()
+    scene.wait(lambda: scene["a"].is_ready)  # a recovery may be slow
     scene.kernel.sleep(1)
     began = scene.kernel.now
     assert scene.act("b", "promote") == ocf.ERR_GENERIC
