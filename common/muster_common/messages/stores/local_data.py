@@ -53,8 +53,8 @@ LEFT_BEHIND = Message(
 )
 OLDER_COPY = Message(
     "data-older-copy",
-    "{node} has started the services of {store} on an older copy of their data",
-    "the copy was made before they last stopped, so it lacks what they have written since",
+    "{node} has started the services of {store} on a copy of their data that may be older",
+    "unless it was made after they last stopped, it lacks what they have written since",
     "if that is a mistake, return to the former volume or file system at once. Then, or if you"
     " meant to restore it, run `sudo muster history --acknowledge`",
     Severity.WARNING,
