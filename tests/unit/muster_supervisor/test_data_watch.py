@@ -171,6 +171,14 @@ def test_a_local_directory_is_never_reported(node):
     assert (node.turns(), node.count("crm_attribute"), node.count("muster-helper")) == ({}, 0, 1)
 
 
+def test_a_directory_is_reported_once_it_is_no_longer_declared(node):
+    node.configure(local=[RIGHT])
+    with_wrong_directory(node)
+    assert node.turns() == {}
+    node.configure(local=[])
+    assert node.turns() == {RIGHT: Cause.DATABASE}
+
+
 def test_the_report_outlasts_the_service_and_the_supervisor_but_not_the_files(node):
     with_wrong_directory(node, f"{DATABASE}; echo x > {RIGHT}/index")
     node.turns()
