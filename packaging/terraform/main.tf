@@ -119,6 +119,24 @@ resource "aws_launch_template" "node" {
     }
   }
 
+  # The image's further volumes keep its other settings.
+  dynamic "block_device_mappings" {
+    for_each = setsubtract(
+      [for each in data.aws_ami.node.block_device_mappings : each.device_name if try(length(each.ebs), 0) > 0],
+      concat([data.aws_ami.node.root_device_name], [for each in local.data_volumes : local.data_device]),
+    )
+    iterator = device
+
+    content {
+      device_name = device.value
+
+      ebs {
+        encrypted  = true
+        kms_key_id = var.volume_key_arn
+      }
+    }
+  }
+
   dynamic "tag_specifications" {
     for_each = { instance = merge(local.all_tags, local.login_key_tags), network-interface = local.all_tags, volume = local.all_tags }
 

@@ -478,6 +478,27 @@ run "data_volume_outlives_its_instance" {
   }
 }
 
+run "every_volume_of_the_image_is_encrypted" {
+  command = plan
+
+  override_data {
+    target = data.aws_ami.node
+    values = {
+      root_device_name = "/dev/xvda"
+      block_device_mappings = [
+        { device_name = "/dev/xvda", ebs = { volume_size = "8" }, no_device = "", virtual_name = "" },
+        { device_name = "/dev/sdb", ebs = {}, no_device = "", virtual_name = "ephemeral0" },
+        { device_name = "/dev/sdg", ebs = { volume_size = "4" }, no_device = "", virtual_name = "" },
+      ]
+    }
+  }
+
+  assert {
+    condition     = { for each in aws_launch_template.node.block_device_mappings : each.device_name => each.ebs[0].encrypted } == { "/dev/xvda" = "true", "/dev/sdg" = "true" }
+    error_message = "Each EBS volume of the image must be encrypted, and no other device named."
+  }
+}
+
 run "data_volume_from_a_snapshot_without_a_schedule" {
   command = plan
 
@@ -551,7 +572,10 @@ run "shared_disk_keeps_its_snapshots_by_count" {
   command = plan
 
   variables {
-    spec = { shared_disk = [{ name = "data", create = { size = 4, iops = 100, format = "xfs" } }] }
+    spec = {
+      shared_disk = [{ name = "data", create = { size = 4, iops = 100, format = "xfs" } }]
+      resource    = [{ id = "web", agent = "systemd:nginx", health = false, data = { directory = "/var/www", on = "data" } }]
+    }
   }
 
   assert {
