@@ -18,8 +18,8 @@ from scaled import IMAGE, NEXT_IMAGE
 pytestmark = [pytest.mark.long, pytest.mark.timeout(1500)]
 
 
-async def until(wanted):
-    async with asyncio.timeout(120):
+async def until(wanted, seconds=120):
+    async with asyncio.timeout(seconds):
         while not wanted():  # noqa: ASYNC110 - a group has no events
             await asyncio.sleep(0.05)
 

@@ -17,6 +17,7 @@ from scaled import IMAGE, NEXT_IMAGE
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(1500)]
 
+APPLY = 600  # seconds; the provider polls a pending rule without a pause, which slows the rest
 GROUP = {"auto-scaling": {"enabled": True}}
 DIRECTORIES = [
     {"directory": "/var/lib/jenkins", "on": "data"},
@@ -76,7 +77,7 @@ async def test_nodes_launch_before_the_rule_works_but_are_deleted_only_under_it(
     cluster = Cluster(region, tmp_path, spec=GROUP)
     applying = asyncio.create_task(asyncio.to_thread(cluster.changed(image_id=IMAGE).apply))
     try:
-        await until(lambda: applying.done() or len(region.estate.instances) == 3)
+        await until(lambda: applying.done() or len(region.estate.instances) == 3, APPLY)
         assert (len(region.estate.instances), recycle_bin.is_active) == (3, False)
     finally:
         recycle_bin.pending_seconds = 0
@@ -88,7 +89,7 @@ async def test_nodes_launch_before_the_rule_works_but_are_deleted_only_under_it(
     group, tofu = region.auto_scaling.groups["muster-ci"], cluster.changed(image_id=NEXT_IMAGE)
     applying = asyncio.create_task(asyncio.to_thread(tofu.apply))
     try:
-        await until(lambda: applying.done() or recycle_bin.listings >= 3)
+        await until(lambda: applying.done() or recycle_bin.listings >= 3, APPLY)
         assert (applying.done(), group.refreshes) == (False, [])
     finally:
         recycle_bin.pending_seconds = 0
