@@ -42,6 +42,8 @@ def is_flushed(path: str) -> bool | None:
         with _opened(path) as descriptor:
             status = os.fstat(descriptor)
             offset = max(status.st_size - 1, 0) // mmap.PAGESIZE * mmap.PAGESIZE
+            if not any(os.pread(descriptor, mmap.PAGESIZE, offset)):
+                return None  # space that was reserved is clean without a sync
             with mmap.mmap(descriptor, 1, flags, mmap.PROT_READ, offset=offset):
                 table = Path("/proc/self/smaps").read_bytes()
     except (OSError, ValueError):  # it has become shorter

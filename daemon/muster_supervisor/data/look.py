@@ -93,7 +93,9 @@ class Look:
     def add(self, stray: Stray, seen_as: str, *, is_synchronous: bool = False) -> None:
         """Add a changed file of the service, as a doubt if its path says that it could be lost."""
         path = names.within(stray.path, self._tops) if stray.is_hidden else seen_as
-        if names.is_ignored(path) or names.is_seed(path):
+        # Only the node's path shows that a unit's /tmp is its private one.
+        is_nodes = not stray.is_hidden and names.is_ignored(stray.path)
+        if is_nodes or names.is_ignored(path) or names.is_seed(path):
             return
         if (kind := self.guess(path)) is None:
             self.strays.append(stray)

@@ -100,6 +100,22 @@ def test_log_that_is_open_for_synchronous_writes_is_a_question(node):
     assert node.turns() == {LOGS: Cause.BESIDE}
 
 
+@pytest.mark.parametrize("flags", [os.O_WRONLY, os.O_RDWR | os.O_SYNC])
+def test_open_file_in_a_units_private_tmp_raises_nothing(node, flags):
+    private = "/tmp/systemd-private-0-app.service-a/tmp"
+    setup = f'install -d -m 1777 {private}; mount --bind {private} /tmp; exec "$@"'
+    opened = f"os.open('/tmp/scratch', {os.O_CREAT | flags})"
+    code = f"import os, time; os.write({opened}, b'x'); time.sleep(600)"
+    script = f'{USE}; python3 -c "{code}" & until [ -s /tmp/scratch ]; do sleep .05; done'
+    node.start(script, prefix=["unshare", "--mount", "sh", "-ec", setup, "sh"])
+    assert node.turns(6) == {}
+
+
+def test_cache_that_grows_ahead_of_its_writes_is_not_taken_for_synced(node):
+    node.start(f"{USE}; exec 3<>{CACHE}/index")
+    assert repeat(node, f"truncate -s +1M {CACHE}/index; echo x >&3") == {CACHE: Cause.BESIDE}
+
+
 def test_cache_of_the_package_manager_is_not_the_services(node):
     node.configure(agent='class="systemd" type="apt-proxy"')
     node.start(USE, account=0)
