@@ -78,6 +78,7 @@ def test_guarantees_of_a_new_database_outlast_a_failover_and_a_rewind(agents, se
     assert [served.admits(a, each) for each in (PLAIN, ENCRYPTED, verified)] == [False, True, True]
     assert not served.survey(a, messages.TLS_OPTIONAL)
 
+    a.query("ALTER ROLE app SET synchronous_commit = off")
     fail_over(agents)
     assert all(map(refuses_alter_system, served.all))
     for member in (a, b):

@@ -35,4 +35,5 @@ def test_after_a_power_cut_the_successor_catches_up_and_the_former_primary_is_re
     assert db.psql(lost, "select to_regclass('unacknowledged')") == ""
     assert sh(db, lost, f"ls {DIRECTORY}/replaced-*/0*")
     assert_safe_defaults(db)
-    db.until(lambda: COMMITS_DISCARDED.code in cluster.codes(behind), "status reports the rewind")
+    assert "the rewind discards commits: at least" in journal(db, lost, began)
+    assert COMMITS_DISCARDED.code not in cluster.codes(behind)

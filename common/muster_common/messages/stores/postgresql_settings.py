@@ -145,10 +145,10 @@ COMMITS_ASYNCHRONOUS = Message(
 )
 COMMITS_DISCARDED = Message(
     "postgresql-commits-discarded",
-    "the rewind of {resource} on {node} has discarded commits that the new primary lacks",
+    "the rewind of {resource} on {node} has discarded commits that may have been acknowledged",
     "{detail}",
-    "their clients saw a success only if they did not wait for a standby, or one had been pointed"
-    " at the old primary. Check what they wrote then, and run `muster data cleanup --replaced`",
+    "some clients did not wait for a standby, or one had been pointed at the old primary. Check"
+    " what they wrote then, and run `muster data cleanup --replaced`",
     Severity.WARNING,
 )
 TLS_OPTIONAL = Message(

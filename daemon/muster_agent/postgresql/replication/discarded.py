@@ -1,6 +1,7 @@
-"""Counts the commits that a rewind discards, and reports them for as long as their WAL is kept.
+"""Counts the commits that a rewind discards, and reports those that clients may have relied on.
 
-The WAL does not show whether a client was told of a commit, so all of them count.
+Any crash under load leaves commits that were still waiting for a standby, and the WAL does not tell
+them from others. So a report needs a sign that some did not wait. It lasts while their WAL is kept.
 """
 
 import json
@@ -15,6 +16,7 @@ from muster_agent.postgresql.programs import StepError, log
 from muster_agent.postgresql.replication import wal, wal_end, wal_records
 from muster_agent.postgresql.rules import Record
 from muster_agent.postgresql.server import Server
+from muster_agent.postgresql.settings import asynchronous, overrides
 from muster_agent.postgresql.timelines import History
 from muster_common import atomic_files
 from muster_common.messages.stores import postgresql_settings as messages
@@ -33,8 +35,9 @@ def note(server: Server, record: Record, aside: Path) -> None:
             )
             text = f"at least {len(times)}, from {first} to {last}; {aside} has the last WAL"
             log(f"{server.resource}: the rewind discards commits: {text}")
-            noted = json.dumps(_read(server) | {aside.name: text})
-            atomic_files.replace(server.directory / _FILE, noted.encode(), 0o600)
+            if _may_be_acknowledged(server, record, len(times)):
+                noted = json.dumps(_read(server) | {aside.name: text})
+                atomic_files.replace(server.directory / _FILE, noted.encode(), 0o600)
     except (StepError, OSError, KeyError, ValueError) as failed:
         log(f"{server.resource}: cannot count the commits that the rewind discards: {failed}")
 
@@ -45,6 +48,16 @@ def describe(server: Server) -> str | None:
     return (
         report("current", messages.COMMITS_DISCARDED, ". Before: ".join(texts)) if texts else None
     )
+
+
+def _may_be_acknowledged(server: Server, record: Record, commits: int) -> bool:
+    with suppress(StepError):
+        return (
+            commits > int(server.control()["max_connections setting"])  # each would hold a session
+            or overrides.may_have_passed_commits(server)
+            or asynchronous.may_have_applied(server, record.primary)
+        )
+    return True
 
 
 def _read(server: Server) -> dict[str, str]:

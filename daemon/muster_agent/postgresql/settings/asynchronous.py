@@ -6,9 +6,11 @@ from contextlib import suppress
 from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.pacemaker import report
 from muster_agent.postgresql.server import Server
+from muster_common import atomic_files
 from muster_common.messages.stores import postgresql_settings as messages
 
 TOPIC = "asynchronous"
+_MARK = "was-asynchronous"  # in the resource's directory, so that it outlasts a crash
 # Each default's name, and the condition for the sessions that it applies to.
 _DEFAULTS = r"""SELECT regexp_replace(coalesce(nullif(concat_ws(' IN ',
   'ROLE ' || quote_ident(rolname), 'DATABASE ' || quote_ident(datname)), ''), 'ROLE ALL'),
@@ -36,5 +38,17 @@ def describe(server: Server) -> str | None:
         if server.query(_OLD_SESSIONS.format(sessions, until)):
             found[name] = (sessions, until)
     server.markers.write_memo(Memo.ASYNCHRONOUS, json.dumps(found) if found else "")
+    if not found:
+        (server.directory / _MARK).unlink(missing_ok=True)
+    elif not (server.directory / _MARK).exists():
+        atomic_files.replace(server.directory / _MARK, b"", 0o600)
     names = (f"open sessions of {name}" if found[name][1] else name for name in sorted(found))
     return report("current", messages.COMMITS_ASYNCHRONOUS, ", ".join(names)) if found else None
+
+
+def may_have_applied(server: Server, successor: str) -> bool:
+    """Return True if a former primary may have had sessions with such a default. Raises StepError.
+
+    The successor knows of a default that was set after this node's last report.
+    """
+    return (server.directory / _MARK).exists() or bool(server.query(_DEFAULTS, successor))

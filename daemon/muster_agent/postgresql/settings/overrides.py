@@ -20,6 +20,7 @@ from muster_common.postgresql.settings import Settings, defeats_guarantee, of_fi
 
 LOCAL_TOPIC, REMOVED_TOPIC = "overrides", "removed"
 _RECHECK, _DAY = 20.0, 86400.0  # seconds
+_PASSING_COMMITS = {"primary_conninfo", "synchronous_commit", "synchronous_standby_names"}
 _NAME = re.compile(r"\s*([A-Za-z_][\w.]*)", re.ASCII)
 
 
@@ -61,6 +62,11 @@ def run(server: Server, applied: Settings) -> float:
     return _RECHECK if kept or recent else float("inf")
 
 
+def may_have_passed_commits(server: Server) -> bool:
+    """Return True if a present or recent setting acknowledges commits that a successor can lack."""
+    return not _PASSING_COMMITS.isdisjoint([*_list_unsafe(server), *_list_removed(server)])
+
+
 def _block_command(server: Server) -> None:
     draft = server.data / OVERRIDES_DRAFT
     if not draft.exists() or draft.stat().st_mode & 0o200:
@@ -69,13 +75,17 @@ def _block_command(server: Server) -> None:
 
 def _remove_unsafe(server: Server) -> list[str]:
     """Return the names of the settings that it has removed."""
-    if names := sorted({name for name, value in _read(server) if defeats_guarantee(name, value)}):
+    if names := _list_unsafe(server):
         _remove(server, names)
         log(f"{server.resource}: removed {', '.join(names)} from {OVERRIDES}")
         removed = _list_removed(server) | dict.fromkeys(names, server.runtime.monotonic())
         with suppress(OSError):
             server.markers.write_memo(Memo.REMOVED, json.dumps(removed))
     return names
+
+
+def _list_unsafe(server: Server) -> list[str]:
+    return sorted({name for name, value in _read(server) if defeats_guarantee(name, value)})
 
 
 def _list_removed(server: Server) -> dict[str, float]:
