@@ -32,7 +32,8 @@ def _judge(aws: Aws, alarms: Sequence[Answer]) -> Problem:
         return messages.ALARMS_DISABLED(alarm=alarms[0]["AlarmName"])
     # Another kind of action, such as a function or an incident, needs no confirmation.
     confirmed = [_name(arn) for arn in actions if ":sns:" not in arn]
-    pending, topics, refusals = [], [], []
+    pending: list[str] = []
+    topics, refusals = [], []
     for topic in (arn for arn in actions if ":sns:" in arn):
         try:
             found = list(_subscriptions(aws, topic))

@@ -18,7 +18,7 @@ from muster_common.postgresql.options import has_archive
 
 # hacluster runs the alerts and muster-monitor. Through the CIB it is as powerful as root anyway.
 OWN_USERS = ("root", "musterd", "hacluster")
-DYNAMIC_UIDS = range(61_184, 65_520)  # systemd.exec(5)
+DYNAMIC_UIDS = range(61_184, 65_520)  # the range of DynamicUser=
 _ENABLED = f"/etc/systemd/system/sysinit.target.wants/{IMDS_GUARD}"
 _STORED = f"{HELPER_STATE}/role-policy.json"
 _DATABASES = "configuration/resources//primitive[@provider='muster'][@type='postgresql']"
@@ -81,7 +81,8 @@ def store(paths: Paths, policy: Policy) -> None:
     """Keep a policy for the next boot: a remote node has no CIB of its own. Raises OSError."""
     if _read_stored(paths) != policy:
         paths.state.mkdir(0o700, exist_ok=True)
-        atomic_files.replace(paths.below(_STORED), json.dumps(asdict(policy)).encode(), 0o600)
+        # At a join, the supervisor and the agents all get here at once.
+        atomic_files.overwrite(paths.below(_STORED), json.dumps(asdict(policy)).encode(), 0o600)
 
 
 def read(paths: Paths) -> Policy:

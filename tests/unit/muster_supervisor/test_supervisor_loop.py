@@ -113,5 +113,7 @@ def test_loop_runs_every_duty():
     """Most duties are tested alone, so nothing else would miss one."""
     for module in pkgutil.iter_modules(duties.__path__, f"{duties.__name__}."):
         importlib.import_module(module.name)
-    defined = {one for one in Duty.__subclasses__() if one.__module__.startswith("muster_supervisor.")}
+    defined = {
+        one for one in Duty.__subclasses__() if one.__module__.startswith("muster_supervisor.")
+    }
     assert defined == {*DUTIES, StackWatch}
