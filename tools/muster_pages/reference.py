@@ -17,9 +17,9 @@ _SUBJECTS = {
     "Membership and quorum": (11, 18, 28, 30, 34, 41),
     "Fencing": (7, 14, 27, 32, 35, 38, 60),
     "Automatic recovery": (40, 42, 51, 52, 53, 66, 67, 68),
-    "Services, addresses and data": (19, 26, 44, 50, 54, 55, 61, 63, 69, 70, 71, 72, 73, 78),
+    "Services, addresses and data": (19, 26, 44, 50, 54, 55, 61, 63, 69, 70, 71, 72, 73, 78, 100),
     "The spec and pcs": (9, 17, 23, 43, 45, 46, 48, 97),
-    "Security": (2, 6, 12, 20, 25, 29, 39),
+    "Security": (2, 6, 12, 20, 25, 29, 39, 99),
     "Deployment and operation": (16, 31, 47, 49, 57, 58, 59, 62, 74),
     "Code and tests": (13, 21, 22, 24, 33, 36, 56, 64, 65, 98),
 }
