@@ -32,6 +32,12 @@ def replace(path: Path, content: bytes, mode: int, owner: Owner | None = None) -
         temporary.rename(path)
 
 
+def overwrite(path: Path, content: bytes, mode: int) -> None:
+    """Create or replace a file, like `replace`; writers may overlap. Raises OSError."""
+    with _staged(_per_process(path), content, mode, None) as temporary:
+        temporary.rename(path)
+
+
 def rewrite(path: Path, content: bytes) -> None:
     """Replace an existing file, keeping its owner and mode; writers may overlap. Raises OSError."""
     old = path.stat()

@@ -1,4 +1,4 @@
-"""Updates the metadata guard before a unit starts, because it may need the role at once."""
+"""Updates the metadata guard before a unit or pgBackRest runs: they may need the role at once."""
 
 import sys
 from pathlib import Path
@@ -20,6 +20,18 @@ def update_guard(stamp: Path = Path(GUARD_STAMP)) -> None:
         return  # the guard is off
     if not is_current or users not in {"", NOBODY}:  # a named user may be new
         _follow(is_current=is_current)
+
+
+def admit_postgres(stamp: Path = Path(GUARD_STAMP)) -> None:
+    """Never fail. The archive, or the user postgres, may be newer than the rules."""
+    try:
+        stamp.stat()
+    except OSError:
+        return  # the guard is off
+    from muster_common.host.paths import Paths
+    from muster_common.imds_guard import policy
+
+    _follow(is_current=policy.read(Paths()).has_archive)
 
 
 def _follow(*, is_current: bool) -> None:

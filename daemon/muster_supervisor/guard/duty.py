@@ -20,6 +20,7 @@ class GuardWatch(Duty):
     """No hold applies, and the cluster need not be managed: its services need their access."""
 
     name = "metadata guard"
+    starts_at_once = True  # the first probe waits for a Pacemaker that is starting
 
     def __init__(self, host: Host) -> None:
         super().__init__(host)
@@ -55,7 +56,7 @@ class GuardWatch(Duty):
             self._looked_at = -inf
         if seen.managed and seen.status is not None and seen.own_name:
             if self.host.monotonic() - self._looked_at >= patience.GUARD_LOOK.seconds:
+                self._looked_at = self.host.monotonic()  # also if it fails
                 self._reports = upkeep.look(paths, run, "supervisor")
-                self._looked_at = self.host.monotonic()
             upkeep.publish(live.Tools(run, ANSWER), seen.status, seen.own_name, self._reports)
         return patience.SUPERVISOR_TURN.seconds

@@ -14,6 +14,7 @@ from muster_common.pacemaker import cluster_state
 from muster_common.pacemaker.attributes import ROLE_ACCESS
 from muster_common.paths import GUARD_STAMP
 from muster_supervisor.guard.duty import PROGRAM, GuardWatch
+from muster_supervisor.loop import Loop
 from muster_supervisor.observation import Observation, Ring
 from musterd.status import problems
 from musterd.status.subjects import instance_role
@@ -80,6 +81,20 @@ def test_new_node_is_guarded_from_its_boot_through_its_founding(member):
         admitted = [user for user in member.uids if member.answers(user)]
         assert admitted == ["root", "musterd", "hacluster"]
     assert member.loads == 1
+
+
+def test_joining_node_follows_the_cib_while_the_first_probe_is_blocked(member):
+    def stop(*_):
+        raise SystemExit
+
+    member.boot()
+    member.paths.cib.write_text(cib())
+    host, threads = member.duty.host, []
+    host.spawn, host.unresponsive, member.duty.pause = threads.append, stop, stop
+    for run in (Loop(host, [lambda _: member.duty]).run, lambda: threads[0]()):
+        with pytest.raises(SystemExit):
+            run()
+    assert member.answers("app")
 
 
 def test_refusal_is_for_doctor_and_not_for_status(member):

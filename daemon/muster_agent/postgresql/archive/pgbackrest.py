@@ -18,6 +18,7 @@ from subprocess import CompletedProcess
 from typing import Any
 from urllib.parse import urlsplit
 
+from muster_agent import role_access
 from muster_agent.postgresql import timelines
 from muster_agent.postgresql.archive import archive_command, ownership
 from muster_agent.postgresql.archive.catalog import Backup, Catalog, number_segment
@@ -145,6 +146,7 @@ class Archive:
         # First, so that the disk is protected even if instance metadata is down.
         atomic_files.replace(self._script, archive_command.SCRIPT.encode(), 0o644)
         atomic_files.replace(self._config.with_name(_WRITER), self.writer.encode(), 0o644)
+        role_access.admit_postgres()
         options = {
             **self._locate(),
             "repo1-retention-full": self._retention,
