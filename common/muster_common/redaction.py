@@ -386,7 +386,8 @@ def command_line(argv: Iterable[str]) -> str:
             name, sign, value = "", "", word
         shown = redact_recipient(value) if is_alert else value
         redacted = redact_value(name or _option_name(before), shown)
-        words.append(_quoted(f"{name}{sign}{redacted}") if redacted != value else shlex.quote(word))
+        is_whole = redacted == value and HIDDEN not in value  # XML arrives redacted
+        words.append(shlex.quote(word) if is_whole else _quoted(f"{name}{sign}{redacted}"))
     return " ".join(words)
 
 

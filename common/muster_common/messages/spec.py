@@ -19,6 +19,12 @@ TAG_UNUSABLE = Message(
     "change the tag {tag} of this instance; musterd rereads it automatically. A name has 1 to 32"
     " letters, digits, _ or - and must not begin with -; a size is from 2 to 16",
 )
+VALUE_HIDDEN = Message(
+    "spec-value-hidden",
+    "{key} contains (hidden)",
+    "muster prints that in place of a secret, as in `muster export`",
+    "write the real value there; `sudo pcs config` shows it on a member of the exported cluster",
+)
 FILE_NOT_TOML = Message(
     "spec-file-not-toml",
     "{file} is not TOML",

@@ -68,7 +68,8 @@ class Settings:
     def mistakes(self) -> Problems:
         """Problems of a spec that loads. Errors prevent a founding, but stop no running cluster."""
         spec = self.spec
-        return (*self.misread, *option_values.problems(spec), *service_mistakes.errors(spec))
+        found = (*option_values.problems(spec), *service_mistakes.errors(spec))
+        return (*self.misread, *found, *find_hidden(spec))
 
     def for_cluster(self, stored: int) -> "Settings":
         """Return the settings for a cluster with this set of agents; the digest stays the same."""
@@ -251,6 +252,11 @@ def tables_of(spec: Spec) -> dict[str, Any]:
     for table, address in zip(found.get("address", ()), spec.address, strict=True):
         table |= {"agent": address.agent.value} if isinstance(address, Address) else {}
     return cast("dict[str, Any]", found)
+
+
+def find_hidden(spec: Spec) -> Iterator[Problem]:
+    """Yield an error for each value that was copied from redacted output."""
+    return (messages.VALUE_HIDDEN(key=key) for key in redaction.hidden_keys(tables_of(spec)))
 
 
 def public(spec: Spec) -> dict[str, Any]:

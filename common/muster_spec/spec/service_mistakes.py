@@ -13,6 +13,7 @@ from muster_common.health import commands as health_commands
 from muster_common.health.checks import COMMAND, Target
 from muster_common.messages import services as messages
 from muster_common.messages.message import Problem
+from muster_common.messages.spec import VALUE_HIDDEN
 from muster_common.messages.stores.postgresql_settings import OPTION_UNSAFE
 from muster_spec.spec import database_options
 from muster_spec.spec.schema import Spec
@@ -31,6 +32,7 @@ CODES = frozenset(
         messages.TOO_MANY_DIRECTORIES,
         messages.UNIT_KIND_UNSUPPORTED,
         OPTION_UNSAFE,
+        VALUE_HIDDEN,
     )
 )
 _NEGATIVE_LABEL = re.compile(r"(?i)0|no?|none|never|false|off|null|disabled?|unset|done|skip|keep")

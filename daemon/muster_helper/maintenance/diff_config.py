@@ -22,7 +22,7 @@ from muster_helper.system import spec_history
 from muster_helper.system.node import Host
 from muster_spec.plan import build, diff, read
 from muster_spec.protocol.helper_protocol import CompareParams
-from muster_spec.spec import agent_sets
+from muster_spec.spec import agent_sets, loader
 from muster_spec.spec.schema import Spec
 
 
@@ -44,6 +44,10 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
     given = wanted(host, inputs)
     members.known(found, given, inputs.identity)
     _unless_migration_first(found.cib, given, params)
+    changed = tuple(f"{key}." for key in params.changed)
+    for problem in loader.find_hidden(given) if changed else ():
+        if f"{problem.params['key']}.".startswith(changed):
+            refuse(problem)
     if {"resource", "address"}.intersection(params.changed):
         for problem in chain(
             services.introduced(host, given, found.cib),

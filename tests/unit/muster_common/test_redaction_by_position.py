@@ -2,6 +2,7 @@
 
 import json
 import shlex
+import subprocess
 import time
 
 import pytest
@@ -82,6 +83,13 @@ def test_command_with_a_hidden_check_cannot_run():
 )
 def test_line_without_such_a_place_is_unchanged(text):
     assert redact(text) == text
+
+
+def test_command_with_hidden_xml_cannot_be_run():
+    xml = redact_output(f'<alert id="a"><recipient id="r" value="{URL}"/></alert>')
+    line = command_line(("cibadmin", "--modify", "--xml-text", xml))
+    parsed = subprocess.run(["/bin/sh", "-n", "-c", line], capture_output=True, check=False)
+    assert parsed.returncode
 
 
 def test_check_is_not_refused_for_what_only_may_be_a_secret():
