@@ -103,7 +103,7 @@ SETTINGS_DIFFER = Message(
     "postgresql-settings-differ",
     "{resource} on {node} runs with other settings than the cluster's",
     "{detail}",
-    "change `settings`, and run `muster apply`",
+    "change `settings`, and run `sudo muster apply`",
     Severity.WARNING,
 )
 SETTINGS_REFUSED = Message(
@@ -124,8 +124,8 @@ SETTINGS_LOCAL = Message(
     "postgresql-settings-local",
     "{resource} on {node} has settings outside the spec, which a failover or a rewind can undo",
     "{detail}",
-    "copy those that you need into `settings` with the same values, and run `muster apply`; the"
-    " agent then removes them from that file. Delete the other lines there on {node}",
+    "copy those that you need into `settings` with the same values, and run `sudo muster apply`;"
+    " the agent then removes them from that file. Delete the other lines there on {node}",
     Severity.WARNING,
 )
 SETTINGS_REMOVED = Message(
@@ -156,7 +156,7 @@ TLS_OPTIONAL = Message(
     "{resource} on {node} admits clients without TLS, whose rows cross the network in clear text",
     "{detail}",
     "give those clients `sslmode=require`. Once all members are upgraded, set the option"
-    " `require_tls = true` of {resource} and run `muster apply`; `false` keeps admitting them",
+    " `require_tls = true` of {resource} and run `sudo muster apply`; `false` keeps admitting them",
     Severity.WARNING,
 )
 PASSWORDS_EXPOSED = Message(
