@@ -16,20 +16,19 @@ FLAGS = ("accept_data_loss", "timeout")
 EXAMPLE = """example, on any member:
   sudo muster move vip-10-0-0-100-group ip-10-0-0-12
 
-Without NODE, Pacemaker chooses. The command ends when the service and its
-addresses run there. It then removes its own constraint; all others stay. A
-move is refused if a constraint would keep the resource from NODE, or bring it
+It ends once the service and its addresses run there, and removes only its own
+constraint. It refuses if another would keep the resource from NODE or bring it
 back, and if it would leave data behind or promote an outdated replica.
-
-With --accept-data-loss it also starts a service that waits for the node with
-the only copy of its data. The service then lacks that data."""
+--accept-data-loss also starts a service that waits for the node with the only
+copy of its data. The service then lacks that data."""
 
 
 def configure(parser: argparse.ArgumentParser) -> None:
     """Declare the options."""
-    parser.epilog = EXAMPLE
+    parser.epilog, parser.usage = EXAMPLE, "%(prog)s [options] RESOURCE [NODE]"
     parser.add_argument("resource", metavar="RESOURCE", help="a resource, group or IP address")
-    parser.add_argument("node", nargs="?", default="", metavar="NODE", help="where to")
+    where = "where to; default: Pacemaker chooses"
+    parser.add_argument("node", nargs="?", default="", metavar="NODE", help=where)
     maintenance.add_override(parser)
     maintenance.add_timeout(parser)
     remote_options.declare_any_node(parser)
