@@ -22,6 +22,7 @@ PAIRS = (
     ("rhel-9.4", "rhel-9.6"),
     ("eu-west-1", "us-east-2"),
     ("111111111111", "222222222222"),
+    ("a@example.com", "b@example.com"),
     ("tcp://a:1", "tcp://a:2"),
     *((f"{kind}-1", f"{kind}-2") for kind in ("ami", "vpc", "subnet", "rtb")),
     tuple(f"arn:aws:kms:eu-west-1:111111111111:key/mrk-{digit * 32}" for digit in "12"),
