@@ -44,10 +44,7 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
     given = wanted(host, inputs)
     members.known(found, given, inputs.identity)
     _unless_migration_first(found.cib, given, params)
-    changed = tuple(f"{key}." for key in params.changed)
-    for problem in loader.find_hidden(given) if changed else ():
-        if f"{problem.params['key']}.".startswith(changed):
-            refuse(problem)
+    _refuse_hidden_values(given, params)
     if {"resource", "address"}.intersection(params.changed):
         for problem in chain(
             services.introduced(host, given, found.cib),
@@ -108,6 +105,14 @@ def compared(found: Snapshot, params: CompareParams) -> tuple[Comparison, Elemen
     differences = (*swap.differences, *rest.differences, *of_data.differences, *volumes.differences)
     plan = Comparison(diff.digest(everything), everything, differences, unfollowed)
     return plan, of_data.add_input(swap.after)
+
+
+def _refuse_hidden_values(spec: Spec, params: CompareParams) -> None:
+    """Refuse a changed key that has the placeholder of a hidden value."""
+    changed = tuple(f"{key}." for key in params.changed)
+    for problem in loader.find_hidden(spec) if changed else ():
+        if f"{problem.params['key']}.".startswith(changed):
+            refuse(problem)
 
 
 def _unless_migration_first(live: Element, spec: Spec, params: CompareParams) -> None:
