@@ -300,7 +300,7 @@ def test_restore_copies_the_settings_and_undo_goes_back_and_forth(world):
 
     needed = {action for call in world.calls for action in iam_contract.needed(call)}
     allowed = iam_contract.allowed(json.loads(POLICY.read_text())["Statement"])
-    assert {each for each in allowed if re.search("Volume|Snapshot|Tags", each)} < needed
+    assert {each for each in allowed if re.search("Volume|Snapshot|Tags$", each)} < needed
 
 
 @in_thread
