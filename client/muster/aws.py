@@ -68,6 +68,10 @@ class RefusedByAwsError(ClientError):
         self.code = code
 
 
+class NotGrantedError(RefusedByAwsError):
+    """No policy of the user or role allows the call, and nothing else denies it."""
+
+
 class NoResponseError(ClientError):
     """AWS could not be reached; the request may have arrived."""
 
@@ -279,11 +283,12 @@ def refusal(call: str, code: str, message: str, policy: str = "") -> RefusedByAw
         )
     if code in _DENIED:
         attach = _ATTACH.format(policy or f"{'roll' if call in _ROLLS else 'image'}-policy.json")
-        return RefusedByAwsError(
+        other = next((fix for words, fix in _DENIED_BY.items() if words in message), "")
+        return (RefusedByAwsError if other else NotGrantedError)(
             f"these credentials may not call {aws_errors.find_denied(call, message)}",
             code=code,
             why=message,
-            fix=next((fix for words, fix in _DENIED_BY.items() if words in message), attach),
+            fix=other or attach,
         )
     return RefusedByAwsError(
         f"{call} was refused",

@@ -3,7 +3,7 @@
 import argparse
 import os
 
-from muster.aws import Aws
+from muster.aws import Aws, NotGrantedError
 from muster.cli.context import Context
 from muster.data.sites import WorkstationSite
 from muster.errors import ClientError
@@ -72,7 +72,7 @@ def _require_account(aws: Aws, account: str) -> None:
 
 
 def _refuse(reason: str, error: ClientError, rights: str, way_out: str) -> ClientError:
-    remedy = rights if error.fix.startswith("attach ") else error.fix  # no policy file has them
+    remedy = rights if isinstance(error, NotGrantedError) else error.fix  # no policy file has them
     return ClientError(
         f"the nodes are not changed, because {reason}",
         why=": ".join(filter(None, (error.what, error.why))),

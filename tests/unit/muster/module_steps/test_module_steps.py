@@ -7,6 +7,7 @@ import json
 import pytest
 
 import rehearsed
+from fake_ec2 import Fault
 from fake_ec2.estate import Launch
 from fake_ec2.model import ACCOUNT, IMAGES
 from fake_ec2.testing import aws as aws
@@ -234,6 +235,12 @@ async def test_roll_is_refused_without_the_clusters_rule(region, aws, monkeypatc
     await create_rule(aws, "other")
     code, said = await run("await-rule")
     assert (code, "keep_deleted_volumes_days = 0" in said) == (1, True)
+
+
+async def test_denied_call_names_the_rights_and_no_policy_file(region):
+    region.faults.add(Fault(service="rbin", code="AccessDeniedException", status=403))
+    code, said = await run("await-rule")
+    assert (code, "allow rbin:ListRules" in said, "policy.json" in said) == (1, True, False)
 
 
 @pytest.mark.parametrize("step", ["await-rule", "await-deletions"])
