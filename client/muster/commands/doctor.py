@@ -51,8 +51,9 @@ def _ask_cluster(options: argparse.Namespace, context: Context) -> Document:
     """Return a node's checks, and the one that needs the workstation's credentials."""
     from muster.workstation import alarms, instances, reports, ssm  # lazy import: they load boto3
 
-    document = reports.fetch(options, context, "doctor")
-    found = alarms.check(instances.connect(options, "doctor", ssm.POLICY), options.cluster)
+    aws = instances.connect(options, "doctor", ssm.POLICY)  # once: it may ask for an MFA code
+    document = reports.fetch(options, context, "doctor", aws=aws)
+    found = alarms.check(aws, options.cluster)
     if found is None:
         return document
     check = {"check": "alarms", "outcome": str(found.severity), "what": found.sentence}

@@ -3,6 +3,7 @@
 import argparse
 from collections.abc import Callable
 from functools import partial
+from typing import TYPE_CHECKING
 
 from muster.cli import maintenance, remote_options, repeats
 from muster.cli.context import Context, require_root
@@ -17,6 +18,9 @@ from muster_api.json_fields import Document, text
 from muster_common.health import commands as health_commands
 from muster_common.health.checks import COMMAND, Target, is_off
 from muster_common.messages.message import Problems, Severity
+
+if TYPE_CHECKING:
+    from muster.aws import Aws
 
 EXAMPLE = """example; it exits with 0 if passed, 4 if failed, and 130 if interrupted:
   sudo muster drill --target 60s"""
@@ -77,7 +81,8 @@ def run(options: argparse.Namespace, context: Context) -> int:
     if options.plan and options.yes:
         return perform(options.plan, partial(console.finish, stem=None))
     plan = survey()
-    console.warnings = _check_alarms(options)
+    if remote_options.is_forwarded(options):
+        console.warnings = _check_alarms(remote.aws, options.cluster)
     if options.dry_run:
         console.show_dry_run(plan)
         return Exit.OK
@@ -103,7 +108,8 @@ def _prove_backups(options: argparse.Namespace, context: Context, console: Conso
         )
     site = sites.open_site(options, context)
     plan = backups.survey(site, options.cluster or names.cluster(), options.service)
-    console.warnings = _check_alarms(options)
+    if remote_options.is_forwarded(options):
+        console.warnings = _check_alarms(site.connect(), options.cluster)
     if options.dry_run:
         console.show_dry_run(plan)
         return Exit.OK
@@ -112,13 +118,11 @@ def _prove_backups(options: argparse.Namespace, context: Context, console: Conso
     return backups.run(site, plan, partial(console.finish, stem=stem))
 
 
-def _check_alarms(options: argparse.Namespace) -> Problems:
+def _check_alarms(aws: "Aws", cluster: str) -> Problems:
     """Return why nobody might hear of a real failure. Only a workstation can look."""
-    if not remote_options.is_forwarded(options):
-        return ()
-    from muster.workstation import alarms, instances, operations  # lazy import: they load boto3
+    from muster.workstation import alarms  # lazy import: only a workstation needs it
 
-    found = alarms.check(instances.connect(options, "drill", operations.POLICY), options.cluster)
+    found = alarms.check(aws, cluster)
     return () if found is None or found.severity is Severity.OK else (found,)
 
 

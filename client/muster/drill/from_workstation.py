@@ -34,6 +34,7 @@ class Remote:
     def __init__(self, options: argparse.Namespace, context: Context, console: Console) -> None:
         self._options, self._context, self._console = options, context, console
         self._cluster = operations.Cluster("drill", options, context)
+        self.aws = self._cluster.aws
         self._candidates = self._cluster.candidates(idle=True)
 
     def stop(self) -> None:

@@ -4,6 +4,7 @@ import argparse
 import json
 from collections.abc import Sequence
 
+from muster.aws import Aws
 from muster.cli import advice
 from muster.cli.context import Context
 from muster.errors import ClientError, UnreachableError
@@ -13,7 +14,14 @@ from muster_api.constants import SCHEMA
 from muster_api.json_fields import Document
 
 
-def fetch(options: argparse.Namespace, context: Context, report: str, since: str = "") -> Document:
+def fetch(
+    options: argparse.Namespace,
+    context: Context,
+    report: str,
+    since: str = "",
+    *,
+    aws: Aws | None = None,
+) -> Document:
     """Return a node's `muster REPORT --json`; without --json, its fixes suit a workstation.
 
     Raises:
@@ -21,7 +29,7 @@ def fetch(options: argparse.Namespace, context: Context, report: str, since: str
         ClientError: AWS rejects the request, or the cluster or node does not exist.
     """
     cluster = options.cluster
-    aws = instances.connect(options, report, ssm.POLICY)
+    aws = aws or instances.connect(options, report, ssm.POLICY)
     if report == "status":
         context.complain(*(f"muster: {each}" for each in launches.failed_launches(aws, cluster)))
     chosen = _chosen(instances.of_cluster(aws, cluster), options.node)

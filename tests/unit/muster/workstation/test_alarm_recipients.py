@@ -10,6 +10,7 @@ from tests.unit.muster.workstation.test_remote_reports import web as web
 import iam_contract
 from fake_ec2 import Fault
 from fake_ec2.testing import aws, ca_directory, machines, region, running, timing
+from muster.aws import Aws
 from muster.drill import from_workstation
 from played_drill import Played
 
@@ -128,6 +129,7 @@ async def test_cluster_without_alarms_has_no_such_check(web):
 async def test_drill_warns_and_still_passes(web, aws, topic, tmp_path, monkeypatch, confirms):
     report = Played().drill()
     node = SimpleNamespace(stop=None, survey=lambda: report, run=lambda _, finish: finish(report))
+    node.aws = Aws("eu-west-1")
     monkeypatch.setattr(from_workstation, "Remote", lambda *_: node)
     await subscribe(aws, topic, confirms=confirms)
     code, out, _ = await web.muster("drill", "--yes", f"--output={tmp_path}/report")
