@@ -443,7 +443,8 @@ class PlanDifference:
 
     `live` and `wanted` are "" for an absent value. With `drift`, the cluster was changed manually:
     muster does not revert the change, and `cure` gives the command to run. `kind` and `id` are set
-    for objects that exist only in the cluster, which `muster apply --prune` deletes.
+    for objects that exist only in the cluster, which `muster apply --prune` deletes. `option` is
+    the name of the value, or "" if a whole object differs.
     """
 
     what: str
@@ -453,6 +454,7 @@ class PlanDifference:
     cure: str = ""
     kind: str = ""
     id: str = ""
+    option: str = ""
 
 
 @dataclass(frozen=True)

@@ -210,6 +210,7 @@ export interface PlanDifference {
   cure: string;
   kind: string;
   id: string;
+  option: string;
 }
 
 export interface PlanAction {

@@ -77,10 +77,10 @@ class Hider:
         return value if shown == str(value) else shown
 
     def _hide_difference(self, difference: Document) -> Document:
-        what = text(difference, "what")
-        in_alert = what.startswith("alert ")
+        # A value without a name may be a command.
+        option = text(difference, "option") if "option" in difference else "command"
 
-        def hide_option(found: re.Match[str]) -> str:
+        def hide_option(found: re.Match[str], *, in_alert: bool) -> str:
             shown = self._hide_value(found["name"], found["value"], in_alert=in_alert)
             return f"(nvpair name={found['name']} value={shown}"
 
@@ -88,9 +88,10 @@ class Hider:
             return self._hide_value("value", found[0], in_alert=True)
 
         def hide(side: str) -> str:
-            if not in_alert:
-                side = self._hide_value(what.rpartition(" ")[2], side, in_alert=False)
-            return _DESCRIBED_RECIPIENT.sub(hide_recipient, _DESCRIBED.sub(hide_option, side))
+            in_alert = side.startswith("alert ")  # an element's description begins with its tag
+            side = self._hide_value(option, side, in_alert=False)
+            side = _DESCRIBED.sub(partial(hide_option, in_alert=in_alert), side)
+            return _DESCRIBED_RECIPIENT.sub(hide_recipient, side)
 
         return {**difference, **{key: hide(text(difference, key)) for key in ("live", "wanted")}}
 

@@ -127,7 +127,16 @@ def _public(found: Comparison) -> Plan:
     """Return the public form of the plan."""
     commands = tuple(PlanCommand(each.shown, each.why, each.restart) for each in found.commands)
     differences = tuple(
-        PlanDifference(each.what, each.live, each.wanted, each.drift, each.cure, each.kind, each.id)
+        PlanDifference(
+            each.what,
+            each.live,
+            each.wanted,
+            each.drift,
+            each.cure,
+            each.kind,
+            each.id,
+            option=each.place.name if each.place else "",
+        )
         for each in found.differences
     )
     effects = tuple(PlanAction(**vars(each)) for each in found.effects)

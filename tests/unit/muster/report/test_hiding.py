@@ -12,7 +12,11 @@ from tests.unit.muster.report.test_report import node as node
 from tests.unit.muster.report.test_report import reported
 
 from muster.report.hiding import Hider
+from muster_api.models import Plan
+from muster_common.model.config_diff import Comparison, Difference, Part, Place
 from muster_spec.cib.canonical import describe
+from muster_spec.shapes import adapter
+from musterd.actions.plan_apply import _public
 
 PLAIN = "tulipbay"  # only its position can reveal it
 RANDOM = "x7Kq92mZp4"
@@ -81,6 +85,7 @@ def install(musterd, monkeypatch, node, place, secret, more=""):
         {"what": "resource smb option health", "live": check, "wanted": check, "cure": commands[2]},
         {"what": "alert ops", "live": describe(alert), "wanted": "", "cure": commands[1]},
     ]
+    differences += [differences[0] | {"option": "health"}, differences[1] | {"option": ""}]
     planned = [{"command": each} for each in commands]
     musterd.raw["/v1/plan"] = counted({"commands": planned, "differences": differences})
     findings = [{"severity": "warning", "what": "it differs", "cure": each} for each in commands]
@@ -117,6 +122,22 @@ def test_what_helps_a_reader_stays():
         {"health": "smbclient (hidden)"},
         {"health": "http://h:80/(hidden)"},
     ]
+
+
+def test_difference_keeps_a_value_that_is_no_command():
+    members = {"what": "group web members", "live": "a b", "wanted": "b a", "option": ""}
+    alert = {"what": "alert ops", "live": "alert path=/opt/page", "wanted": "", "option": ""}
+    document = {"differences": [members, alert]}
+    assert Hider().hide_document(document) == document
+
+
+def test_plan_of_musterd_says_which_difference_is_a_command():
+    place = Place("resource", "smb", Part.OPTION, "health")
+    differing = Difference("", f"probe {PLAIN}", "", drift=False, cure="", place=place)
+    sent = adapter(Comparison).dump_json(Comparison("", (), (differing,), ()))
+    plan = adapter(Plan).dump_json(_public(adapter(Comparison).validate_json(sent)))
+    [shown] = Hider().hide_document(json.loads(plan))["differences"]
+    assert (shown["option"], shown["live"]) == ("health", "probe (hidden)")
 
 
 def test_quoted_command_keeps_its_other_words():
