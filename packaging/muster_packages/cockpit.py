@@ -102,7 +102,7 @@ def stage(source: Checkout, target: Path) -> None:
         if path.name == "licences.txt":
             shutil.copyfile(path, documents / "copyright")
         elif path.suffix in COMPRESSED:
-            packed = gzip.compress(path.read_bytes(), mtime=0)
+            packed = gzip.compress(path.read_bytes(), compresslevel=9, mtime=0)
             (page / f"{path.name}.gz").write_bytes(packed)
         else:
             shutil.copyfile(path, page / path.name)
@@ -114,7 +114,9 @@ def build_deb(source: Checkout) -> Path:
     stage(source, target)
     date = format_datetime(datetime.fromtimestamp(source.epoch, UTC))
     changelog = CHANGELOG.format(version=source.version, date=date).encode()
-    (target / DOCUMENTS / "changelog.gz").write_bytes(gzip.compress(changelog, mtime=0))
+    (target / DOCUMENTS / "changelog.gz").write_bytes(
+        gzip.compress(changelog, compresslevel=9, mtime=0)
+    )
     (target / OVERRIDES).parent.mkdir(parents=True)
     (target / OVERRIDES).write_text(OVERRIDDEN, encoding="utf-8")
     size = sum(path.stat().st_size for path in tree.walk(target) if path.is_file())

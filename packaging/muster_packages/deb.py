@@ -75,7 +75,7 @@ def _changelog(checkout: Checkout, stage: Path, version: str, target: Target) ->
         date=format_datetime(datetime.fromtimestamp(checkout.epoch, UTC)),
     )
     path = stage / tree.DOCUMENTS.removeprefix("/") / "changelog.gz"
-    path.write_bytes(gzip.compress(text.encode(), mtime=0))
+    path.write_bytes(gzip.compress(text.encode(), compresslevel=9, mtime=0))
 
 
 def _control(checkout: Checkout, stage: Path, version: str, target: Target) -> None:

@@ -255,7 +255,7 @@ def _for_shells(generated: Path, target: Path, distribution: Distribution) -> No
     for page in sorted((generated / "man").iterdir()):
         place = _at(target, f"{MANUAL}/man{page.suffix[1:]}/{page.name}.gz")
         place.parent.mkdir(parents=True, exist_ok=True)
-        place.write_bytes(gzip.compress(page.read_bytes(), mtime=0))
+        place.write_bytes(gzip.compress(page.read_bytes(), compresslevel=9, mtime=0))
     for name, path in (("muster.bash", BASH_COMPLETION), ("_muster", distribution.zsh)):
         place = _at(target, path)
         place.parent.mkdir(parents=True)
