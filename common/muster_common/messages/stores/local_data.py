@@ -86,6 +86,8 @@ EVIDENCE = {
 }
 """By the cause of a report."""
 
+CLUE = "its files change in {clue} instead, which a failover leaves behind"
+
 ADD_DIRECTORY = (
     "set `{line}` in its [[resource]], and apply the spec. muster then stops it, and copies the"
     " files from {node}"

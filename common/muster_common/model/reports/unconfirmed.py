@@ -1,6 +1,7 @@
 """Why nothing shows that a service's `data` is right: the attribute `UNCONFIRMED`."""
 
 from collections.abc import Iterable
+from dataclasses import replace
 from urllib.parse import parse_qsl, urlencode
 
 from muster_common.messages.message import Problem
@@ -21,4 +22,6 @@ def describe(report: Report) -> Problem:
     resource, directories = report.unit, fields.get("directories", "its `data`")
     if report.kind == UNOBSERVED:
         return messages.UNOBSERVED(resource=resource, node=report.node, directories=directories)
-    return messages.UNWRITTEN(resource=resource, directories=directories)
+    problem = messages.UNWRITTEN(resource=resource, directories=directories)
+    # During an upgrade, a member of 0.6.0 reports such a directory only here.
+    return replace(problem, why=messages.CLUE.format(**fields)) if "clue" in fields else problem
