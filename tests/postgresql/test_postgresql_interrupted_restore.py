@@ -51,7 +51,9 @@ def test_restore_that_has_promised_a_way_back_ends_with_its_primary(members, mon
 
     committed = []
     known = (members.record, None, History(1), History(1).name_segment(1, 1 << 20))
-    monkeypatch.setattr(Source, "read", lambda *given, **_: Source(*given, *known))
+    monkeypatch.setattr(
+        Source, "read", lambda *given, **_: Source(*given, *known, owner=None, is_lost=False)
+    )
     monkeypatch.setattr(Source, "build", build_while_the_primary_crashes)
     monkeypatch.setattr(restoration, "_commit", lambda *arguments: committed.append(arguments))
     data_steps.prepare(members.a, Request(time=0, accepts_defects=True))  # no standby runs
