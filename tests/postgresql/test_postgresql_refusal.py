@@ -114,7 +114,8 @@ def test_refused_primary_neither_expires_nor_begins_a_backup(agents, monkeypatch
     archive = MagicMock(**{"_back_up.side_effect": refuse})
     archive.maintain = partial(Archive.maintain, archive)
     monkeypatch.setattr(configuration, "archive", lambda _: archive)
-    monkeypatch.setattr(archiving.succession, "renew", lambda *_: None)
+    for step in ("renew", "note_members"):
+        monkeypatch.setattr(archiving.succession, step, lambda *_: None)
     monkeypatch.setattr(archiving, "_observe", lambda *_: None)
     for _ in range(2):
         assert "a backup waits" in archiving.maintain(agents.a, agents.a.pacemaker.read())
