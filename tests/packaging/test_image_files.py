@@ -314,8 +314,8 @@ def test_expat_is_upgraded_only_if_python_cannot_load_it(old, tmp_path):
     assert (code, "dnf --assumeyes upgrade expat" in asked) == (0, bool(old))
 
 
-def test_postgresql_on_rhel_needs_no_foreign_repository(tmp_path):
-    (tmp_path / "setup").write_bytes(postgresql("db").rhel.script)
+def test_postgresql_on_rhel_without_an_archive_needs_no_foreign_repository(tmp_path):
+    (tmp_path / "setup").write_bytes(postgresql("db", has_archive=False).rhel.script)
     code, asked, _ = provision(tmp_path, RHEL9, SCRIPT="setup")
     assert (code, "pgdg" in "".join(asked)) == (0, False)
     assert any("install postgresql-server" in each for each in asked)

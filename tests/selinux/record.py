@@ -44,7 +44,7 @@ def stage(scratch: Path) -> str:
     image = lab.prepare(package=None, extra=("postgresql", "pgbackrest"))
     shutil.copytree(HERE / "guest", home / "guest")
     shutil.copy(newest_package(CHECKOUT, lab.suite), home / "muster.deb")
-    (home / "setup.sh").write_bytes(services.postgresql("guest").rhel.script)
+    (home / "setup.sh").write_bytes(services.postgresql("guest", has_archive=False).rhel.script)
     (units := scratch / "upper/etc/systemd/system").mkdir(parents=True)
     (units / "trial@.service").write_text(UNIT)
     status = (image.layers[0] / "var/lib/dpkg/status").read_text()
