@@ -48,6 +48,8 @@ def _digests() -> Iterator[str]:
     for node in _nodes():
         if isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute):
             match ast.unparse(node.func.value):
+                case "hashlib" if node.func.attr == "pbkdf2_hmac":  # SP 800-132
+                    yield str(ast.literal_eval(node.args[0]))
                 case "hashlib" if "usedforsecurity=False" not in ast.unparse(node):
                     yield node.func.attr
                 case "hmac" if node.func.attr != "compare_digest":
