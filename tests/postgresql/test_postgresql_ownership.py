@@ -66,7 +66,7 @@ def check(db):
     return [*archiving.maintain(db.server, db.server.pacemaker.read()).split(";"), ""][1]
 
 
-def found(db, source):
+def found(db, source, job=None):
     """Take the first step of a new cluster, and return its report."""
     db.demote()
     db.record = None
@@ -76,7 +76,7 @@ def found(db, source):
         shutil.rmtree(db.data)
     else:
         db.attributes["a"][f"{HOLDING}db"] = "7"
-    return Standby(db.server).step()
+    return (job or Standby(db.server)).step()
 
 
 @pytest.mark.parametrize("source", ["bucket", "volume"])
@@ -116,9 +116,31 @@ def test_new_cluster_waits_for_an_answer_of_ec2(db, states, listed):
 
 
 def test_successor_keeps_the_recorded_end(db, states):
-    db.repository.owner, states["i-1"] = replace(OTHER, end=name(1, 9)), "terminated"
+    known = {"end": name(1, 9), "timeline": 2}  # the archive has lost both
+    db.repository.owner, states["i-1"] = replace(OTHER, **known), "terminated"
     found(db, "bucket")
-    assert db.repository.owner == replace(OWN, end=name(1, 9))
+    assert db.repository.owner == replace(OWN, **known)
+
+
+@pytest.mark.parametrize(("cluster", "inherits"), [("production", False), (OWN.cluster, True)])
+def test_waiting_clone_leaves_the_archive_to_the_originals_successor(db, states, cluster, inherits):
+    db.repository.owner = original = replace(OTHER, cluster=cluster)
+    states["i-1"], job = "running", Standby(db.server)
+    found(db, "bucket", job)
+    states["i-1"] = "terminated"
+    for _ in range(2):
+        db.pass_time(60)
+        assert messages.RESTORE_AWAITED.code in job.step()
+    assert db.repository.owner == (OWN if inherits else original)
+
+
+@pytest.mark.usefixtures("states")
+def test_mistyped_handover_is_explained_and_prevents_no_restore(db):
+    db.repository.owner = mistyped = SimpleNamespace(dumps=lambda: "new\n")
+    report = archiving.maintain(db.server, db.server.pacemaker.read())
+    assert f"{OWN.identity}, and s3://data/db/muster-owner is malformed" in report
+    assert messages.RESTORE_AWAITED.code in found(db, "bucket")
+    assert db.repository.owner is mistyped
 
 
 @pytest.mark.parametrize("state", ["running", "terminated"])

@@ -334,7 +334,7 @@ class Archive:
         try:
             return None if done.returncode else Owner.loads(done.stdout)
         except ValueError:
-            raise ForeignArchiveError(f"{self.url}/{_OWNER} is malformed") from None
+            raise self._refuse("is malformed") from None
 
     def write_owner(self, owner: Owner) -> None:
         """Record the cluster that may write here. Raises ArchiveError."""
@@ -361,8 +361,10 @@ class Archive:
     def require_own(self) -> None:
         """Raise ForeignArchiveError unless this cluster owns it, ArchiveError if it is unknown."""
         if self.writer and not self.is_own(owner := self.read_owner()):
-            named = f"names {owner.describe()}" if owner else "is missing"
-            raise ForeignArchiveError(f"its id is {self.writer}, and {self.url}/{_OWNER} {named}")
+            raise self._refuse(f"names {owner.describe()}" if owner else "is missing")
+
+    def _refuse(self, state: str) -> ForeignArchiveError:
+        return ForeignArchiveError(f"its id is {self.writer}, and {self.url}/{_OWNER} {state}")
 
     def create(self) -> bool:
         """On the primary: create the repository. Return False if another command is using it.

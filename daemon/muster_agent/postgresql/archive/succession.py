@@ -27,18 +27,26 @@ def note_members(archive: Archive) -> None:
         archive.add_members(ports.values())
 
 
-def inherit(server: Server, view: View, archive: Archive, timeline: int) -> None:
+def inherit(server: Server, view: View, archive: Archive, timeline: int, *, is_clone: bool) -> bool:
     """Before a cluster gets its database from the archive: succeed an owner that is gone.
 
     This is the only chance. A clone that outlives its original lacks the later commits, and must
-    leave the archive to the original's successor.
+    leave the archive to the original's successor. One that still waits for its restore would be
+    quicker than that successor, so only a cluster with the owner's name tries again.
+
+    Returns:
+        The next call's `is_clone`: whether another cluster has kept the archive.
     """
     note_members(archive)
-    if archive.writer and (owner := archive.read_owner()) and not archive.is_own(owner):
-        own = _describe_self(view, archive, timeline)
-        if _is_copy(owner, own) or _is_gone(server, owner, own):
-            log(f"{server.resource}: taking over the archive from {owner.describe()}")
-            archive.write_owner(replace(own, end=owner.end))
+    if not archive.writer or (owner := archive.read_owner()) is None or archive.is_own(owner):
+        return False
+    own = _describe_self(view, archive, max(timeline, owner.timeline))
+    may_succeed = not is_clone or owner.cluster == own.cluster
+    if not (_is_copy(owner, own) or (may_succeed and _is_gone(server, owner, own))):
+        return True
+    log(f"{server.resource}: taking over the archive from {owner.describe()}")
+    archive.write_owner(replace(own, end=owner.end))
+    return False
 
 
 def renew(server: Server, view: View, archive: Archive) -> None:

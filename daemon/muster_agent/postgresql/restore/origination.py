@@ -9,7 +9,7 @@ from pathlib import Path
 
 from muster_agent.postgresql import rules
 from muster_agent.postgresql.archive import succession
-from muster_agent.postgresql.archive.pgbackrest import ArchiveError, Contents
+from muster_agent.postgresql.archive.pgbackrest import ArchiveError, Contents, ForeignArchiveError
 from muster_agent.postgresql.directory import storage
 from muster_agent.postgresql.election import promotion
 from muster_agent.postgresql.pacemaker import HOLDING, OVERRIDE, REPLICA, View, report
@@ -38,7 +38,7 @@ class Origination:
     def __init__(self, server: Server) -> None:
         self._server, self._pacemaker = server, server.pacemaker
         self.installed = 0  # the number of databases that it has put in place
-        self._is_configured = False
+        self._is_configured = self._is_clone = False
         self._obstacle, self._retry_at = "", 0.0
         self._situation: tuple[Origin, bool] | None = None  # in which it has met that obstacle
 
@@ -156,7 +156,10 @@ class Origination:
 
     def _inherit(self, view: View, contents: Contents | None) -> None:
         if contents and (archive := configuration.archive(self._server)):
-            succession.inherit(self._server, view, archive, contents.highest)
+            with suppress(ForeignArchiveError):  # a malformed owner must not prevent a restore
+                self._is_clone = succession.inherit(
+                    self._server, view, archive, contents.highest, is_clone=self._is_clone
+                )
 
     def _archived(self) -> Contents | None:
         if (archive := configuration.archive(self._server)) is None:
