@@ -11,7 +11,7 @@ INPUT = "  launch_after = [aws_cloudformation_stack.archive]\n"
 
 _TEXT = """\
 # The bucket for the database's archive, which muster.toml names. It outlives `destroy`, and is
-# billed until you delete it. The next `apply` finds it, and the new cluster restores the database.
+# billed until you delete it. The next `apply` finds it, and waits for `muster data restore`.
 
 locals {
   archive_bucket = "BUCKET"
