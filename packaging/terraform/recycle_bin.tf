@@ -37,12 +37,12 @@ resource "aws_rbin_rule" "volumes" {
 }
 
 # `destroy` removes this before the rule, and so deletes the rule after the last root volume.
+# After a failure both stay, for the nodes that the next `destroy` terminates.
 resource "terraform_data" "rule_in_use" {
   input = var.keep_deleted_volumes_days > 0 ? local.step_command : []
 
   provisioner "local-exec" {
     when        = destroy
-    on_failure  = continue
     interpreter = length(self.input) > 0 ? self.input : null
     command     = length(self.input) > 0 ? "--step=await-deletions" : "exit 0"
   }

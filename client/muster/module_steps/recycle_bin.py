@@ -48,7 +48,8 @@ def await_deletions(aws: Aws, cluster: str) -> None:
         if not doomed:
             return
     raise TimedOutError(
-        f"the Recycle Bin will not keep {', '.join(sorted(doomed))}",
-        why="their instances have not been terminated, and its rule is deleted now",
-        fix="take snapshots of them if you need their files",
+        f"the Recycle Bin rule stays, because it must keep {', '.join(sorted(doomed))}",
+        why="their instances have not been terminated",
+        fix="correct that, and destroy again. To delete the rule anyway, run `tofu state rm` with"
+        " the address of terraform_data.rule_in_use",
     )
