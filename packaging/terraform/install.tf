@@ -178,7 +178,7 @@ resource "aws_s3_object" "install" {
   }
 
   # The present launch template has the checksums of the present files.
-  depends_on = [terraform_data.saved_data]
+  depends_on = [terraform_data.saved_again]
 }
 
 resource "aws_iam_role_policy" "install" {

@@ -146,7 +146,7 @@ resource "aws_launch_template" "node" {
     }
   }
 
-  depends_on = [aws_iam_role_policy.install, aws_s3_object.install, terraform_data.saved_data]
+  depends_on = [aws_iam_role_policy.install, aws_s3_object.install, terraform_data.saved_again]
 
   lifecycle {
     precondition {

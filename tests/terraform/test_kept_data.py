@@ -22,6 +22,7 @@ from fake_ec2.testing import machines as machines
 from fake_ec2.testing import region as region
 from fake_ec2.testing import timing as timing
 from guides import fenced
+from muster.module_steps.steps import SKIP
 from opentofu import Tofu
 from source_tree import ROOT
 
@@ -32,7 +33,8 @@ PACKAGE = "muster_1+deb12_amd64.deb"
 JENKINS = {"id": "ci", "agent": "systemd:jenkins", "health": False}
 NEW_DISK = {"size": 10, "iops": 100, "format": "xfs"}
 TAGS = {"muster:cluster": "ci", "muster:efs": "files"}
-WITHOUT_CREDENTIALS = ["env", "AWS_PROFILE=missing", "muster"]  # the module uses the tagging API
+# The module then uses the tagging API, and cannot back up a kept file system.
+WITHOUT_CREDENTIALS = ["env", "AWS_PROFILE=missing", f"{SKIP}=ci", "muster"]
 STACK = 'aws_cloudformation_stack.efs["files"]'
 
 

@@ -32,7 +32,7 @@ def configure(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--step", choices=steps, help="run a step of `apply` or `destroy`")
     for name in ("--cluster", "--vault", "--role"):
         parser.add_argument(name, default="", help=argparse.SUPPRESS)
-    for name in ("--file-system", "--given-file-system"):
+    for name in ("--volume", "--file-system", "--given-file-system"):
         parser.add_argument(name, action="append", default=[], help=argparse.SUPPRESS)
     parser.add_argument("--database", action="store_true", help=argparse.SUPPRESS)
 

@@ -26,12 +26,13 @@ _ALIVE = ["pending", "running", "stopping", "stopped"]
 
 @dataclass(frozen=True)
 class Stores:
-    """What the module knows of a cluster's data. Its volumes are found in EC2.
+    """What the module knows of a cluster's data. The nodes' volumes are found in EC2.
 
     Attributes:
         file_systems: the ids of the module's own, which `role` backs up into `vault`.
         given_file_systems: the ids of the others.
         has_database: a node without a data volume then keeps that on its root volume.
+        volumes: the ids of shared disks, which need not have the cluster's tag.
     """
 
     cluster: str
@@ -40,6 +41,7 @@ class Stores:
     role: str = ""
     given_file_systems: Sequence[str] = ()
     has_database: bool = False
+    volumes: Sequence[str] = ()
 
 
 def take(site: Site, stores: Stores, say: Callable[[str], object]) -> None:
@@ -93,6 +95,8 @@ def _find_volumes(aws: Aws, stores: Stores) -> Iterator[tuple[Answer, dict[str, 
         yield from (mark(each, name) for each in others)
     # A shared disk outlives the nodes, and the next ones attach it.
     yield from map(mark, describe(own, {"Name": "tag-key", "Values": [f"muster:{ebs.DISK}"]}))
+    if stores.volumes:
+        yield from map(mark, describe({"Name": "volume-id", "Values": [*stores.volumes]}))
 
 
 def _flush(site: Site) -> None:

@@ -48,6 +48,7 @@ def _take_snapshots(options: argparse.Namespace, context: Context) -> None:
         options.role,
         options.given_file_system,
         options.database,
+        options.volume,
     )
     try:
         site = WorkstationSite(options, context)

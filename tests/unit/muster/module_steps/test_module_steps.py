@@ -135,6 +135,12 @@ async def test_disk_without_nodes_gets_a_snapshot(aws):
     assert [each["VolumeId"] for each in await list_snapshots(aws)] == [volume]
 
 
+async def test_disk_that_only_the_module_finds_gets_a_snapshot(aws):
+    volume = await create_disk(aws, {"Cluster": "db", "muster:disk": "data"})  # discovery.tag
+    assert (await run("snapshot", f"--volume={volume}"))[0] == 0
+    assert [each["VolumeId"] for each in await list_snapshots(aws)] == [volume]
+
+
 @pytest.mark.parametrize(("words", "sizes"), [((), []), (("--database",), [ROOT])])
 async def test_root_volume_is_saved_only_if_it_has_the_database(region, aws, words, sizes):
     launch(region, has_volume=False)
