@@ -37,7 +37,8 @@ LAYERS = {
         replicas tcp_probe
         pacemaker
         pacemaker.live
-        safety pacemaker.pcs_patch pacemaker.status_writes records
+        pacemaker.pcs_patch pacemaker.status_writes records
+        safety
         imds_guard
     """,
     "muster_spec": """

@@ -84,9 +84,11 @@ class Placement:
 
     Attributes:
         attributes: online node -> its attributes that concern promotion, transient and permanent.
+        tickets: whether each is granted.
     """
 
     nodes: tuple[ClusterNode, ...] = ()
     resources: tuple[ClusterResource, ...] = ()
     bans: tuple[Ban, ...] = ()
     attributes: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    tickets: Mapping[str, bool] = field(default_factory=dict)

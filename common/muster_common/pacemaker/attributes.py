@@ -15,6 +15,7 @@ LOG_FILES        meta          administrator      client                        
 BAN_PREFIX       constraint    supervisor         supervisor, musterd, helper   by its writer
 ONLY_COPY        constraint    supervisor         Pacemaker, all                with the finding
 DATA_LEDGER      property      data agent, helper all                           never
+HELD_SERVICES    property      supervisor, client supervisor                    never
 VOLUME_SWITCHES  property      client, members    client, helper                after 20 more
 REPLICATION      property      database           database                      never
 REVISION_SUFFIX  property      agents, supervisor agents, supervisor, client    never
@@ -174,6 +175,9 @@ No resource's id begins with a dot.
 VOLUME_SWITCHES = REPLICATION + ".volumes"
 """The property set with the restores of shared disks (`volume_switches`)."""
 
+HELD_SERVICES = REPLICATION + ".holds"
+"""The property set with the valid ticket of each hold (`only_copy_tickets`)."""
+
 REVISION_SUFFIX = "..revision"
 """After the id of one of those sets: its entry with the stamp of a `records.revision`."""
 
@@ -282,7 +286,7 @@ FORMATTED = "muster-formatted-"
 """With a volume's serial number: the node attribute of the member that has formatted it."""
 
 ONLY_COPY = "muster-only-copy-"
-"""With a resource: the constraint that keeps it with its files, and the attribute of that node."""
+"""With a resource: the constraints and the ticket of its hold, and the attribute of that node."""
 
 RELEASED = "muster-released-"
 """With a resource: the node attribute that lets its present run end on another node."""

@@ -222,6 +222,11 @@ def bans(root: "Element") -> list[Ban]:
     ]
 
 
+def tickets(root: "Element") -> dict[str, bool]:
+    """Return whether each ticket that has a state or a constraint is granted."""
+    return {x.get("id", ""): x.get("status") == "granted" for x in root.iterfind("tickets/ticket")}
+
+
 def failed_actions(root: "Element") -> list[FailedAction]:
     """Return the failed actions that have not been cleared."""
     return [

@@ -101,6 +101,11 @@ def delete_at(xpath: str) -> Command:
     return ("cibadmin", "--delete", "--xpath", xpath)
 
 
+def delete_all_at(xpath: str) -> Command:
+    """Delete all elements at a path, if there are any, in one step."""
+    return ("cibadmin", "--delete-all", "--force", "--xpath", xpath)
+
+
 def move_to_end(group: Element, members: Collection[str]) -> Command:
     """Make primitives the last of their group, which was parsed with its comments."""
     from xml.etree.ElementTree import Element, SubElement

@@ -29,6 +29,7 @@ def read_placement(root: Element) -> Placement:
         nodes=read_node_list(root),
         resources=tuple(_resources(root)),
         bans=tuple(crm_mon.bans(root)),
+        tickets=crm_mon.tickets(root),
         attributes={
             node: found
             for node, attributes in crm_mon.node_attributes(root).items()

@@ -7,6 +7,7 @@ from xml.etree.ElementTree import Element
 from muster_common.pacemaker import cib_reader
 from muster_common.pacemaker.attributes import (
     DATA_LEDGER,
+    HELD_SERVICES,
     REPLICATION,
     REVISIONS,
     VOLUME_SWITCHES,
@@ -74,7 +75,7 @@ class Snapshot:
     def of(cls, cib: Element) -> "Snapshot":
         """Return that of a CIB. Other agents' sets have the same prefix, and are left out."""
         databases = (REPLICATION + each.get("id", "") for each in cib.iterfind(_DATABASES))
-        names = {DATA_LEDGER, VOLUME_SWITCHES, *databases}
+        names = {DATA_LEDGER, HELD_SERVICES, VOLUME_SWITCHES, *databases}
         sets = map(Revision.of, cib.iterfind(cib_reader.PROPERTIES))
         nodes = cib.iterfind("configuration/nodes/node")
         members = {x.get("id"): x.get("uname", "") for x in nodes if x.get("type") != "remote"}

@@ -59,7 +59,8 @@ def choose_source(root: ElementTree.Element, directory: Path, last: str) -> str:
     only a service that is held waits for a node that is offline; that one keeps its report.
     """
     for hold in only_copy.read(root):
-        if not hold.is_lost and any(_overlaps(directory, each) for each in hold.directories):
+        is_current = not (hold.is_lost or hold.is_revoked)
+        if is_current and any(_overlaps(directory, each) for each in hold.directories):
             return hold.node
     states = root.iterfind("status/node_state")
     online = {each.get("uname") for each in states if each.get("join") == "member"}

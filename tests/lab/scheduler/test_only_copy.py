@@ -18,11 +18,13 @@ from muster.cli import failovers
 from muster.cluster import cluster_change, last_copy, moves, programs
 from muster.errors import ClientError
 from muster_agent.data import history
+from muster_common.host.paths import Paths
 from muster_common.messages.cluster.last_copy import AWAITS_NODE, NODE_REMOVED
 from muster_common.messages.stores.local_data import ONLY_COPY
 from muster_common.model.reports.disks import DiskHold
 from muster_common.model.reports.local_data import Cause, LocalData
 from muster_common.pacemaker import cluster_state, lasting, live
+from muster_common.records.keeper import Keeper
 from muster_common.safety import local_data, only_copy
 from muster_common.safety.only_copy_upkeep import Upkeep
 from muster_supervisor.disks.notes import Request
@@ -97,6 +99,18 @@ class Cluster(Supervised):
             if upkeep.is_needed(status):
                 upkeep.review(status, lambda _, directory: directory in declared, now)
         return self.settle()
+
+    def keep_records(self, nodes=None):
+        """Have members store, repair and announce the records; by default all that are online."""
+        for node in cluster_state.read(self.status()).online if nodes is None else nodes:
+
+            def run(argv, node=node, **options):
+                if argv[0] == "attrd_updater":  # it needs a daemon
+                    name, value = (word.partition("=")[2] for word in argv[1:])
+                    argv = live.set_attribute(node, name, value, transient=True)
+                return self(argv, **options)
+
+            Keeper(node, live.Tools(run, 10), lambda _: None, Paths(self.folder / node)).read()
 
     def lose(self, node):
         """Crash a node, have it fenced, and elect another DC."""
@@ -248,7 +262,7 @@ def test_old_finding_of_another_node_does_not_stop_the_service(cluster, has_own)
 def test_hold_is_not_written_after_the_service_has_left(cluster):
     commands = [*only_copy.follow(cluster.cib, cluster.holder, [finding(cluster.holder)], NOW)]
     cluster.move(cluster.others[0], accepted=False)
-    assert [cluster.tool(*words).code != 0 for words in commands] == [True]
+    assert [cluster.tool(*words).code != 0 for words in commands] == [True, True]
     assert (cluster.settle(), cluster.places) == ([], cluster.others[:1])
 
 
@@ -305,6 +319,7 @@ def test_first_copy_waits_for_the_node(waiting):
 
 def test_hold_ends_with_its_finding_and_leaves_nothing(held):
     publish(held, held.holder)
+    held.keep_records()
     assert held.review() == []
     assert "muster-only-copy" not in held.file.read_text()
     held.lose(held.holder)
@@ -378,7 +393,7 @@ def test_release_is_not_undone_by_a_supervisor_that_has_read_the_cib_before(clus
     commands = [*only_copy.follow(cluster.cib, cluster.holder, [finding(cluster.holder)], NOW)]
     cluster.report()
     last_copy.release(lambda _: True)
-    assert [cluster.tool(*words).code != 0 for words in commands] == [True]
+    assert [cluster.tool(*words).code != 0 for words in commands] == [True, True]
 
 
 # --- services that share its store ---
@@ -419,7 +434,7 @@ def test_store_is_free_once_the_hold_was_deleted_with_its_service(sharing):
     sharing.command(*live.delete_location(hold.constraint))
     publish(sharing, sharing.holder)
     assert sharing.review() == []
-    assert "muster-only-copy" not in sharing.file.read_text()
+    assert b"muster-only-copy" not in tostring(sharing.cib.find("configuration/constraints"))
 
 
 def test_hold_is_valid_in_the_schema(blank):

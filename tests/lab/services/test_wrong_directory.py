@@ -14,6 +14,7 @@ from muster_api.constants import Exit
 from muster_cli import attempt, refusal
 from muster_common.messages.cluster.last_copy import AWAITS_NODE
 from muster_common.messages.drill import DRILL_DATA_ELSEWHERE
+from muster_common.safety.only_copy import Hold
 from muster_demo.cluster import PRIVATE
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(MISPLACED)]
@@ -62,6 +63,28 @@ def test_holder_is_kept_until_the_corrected_spec_has_taken_its_files(cluster):
         commits.wait_for_commits(timeout=120)
         assert mariadb.lost_rows(cluster.lab, other.instance_id, commits) == []
     assert cluster.mark().boots == mark.boots
+
+
+@pytest.mark.destructive
+def test_hold_outlasts_a_restart_of_the_cluster_and_does_not_return_with_a_push(cluster):
+    holder = cluster.named(holder_of(cluster, RESOURCE))
+    other = cluster.others(holder)[0]
+    await_finding(cluster, other, NOT_ON_STORE, mariadb.DIRECTORY)
+    cluster.run(other, "pcs cluster stop --all")
+    cluster.run(other, "pcs cluster start --all --wait=120")
+    cluster.until(lambda: holder_of(cluster, RESOURCE) == holder.hostname, "it is back", 240)
+    cluster.ready()
+
+    cluster.run(other, "pcs cluster cib /root/held.xml")
+    cluster.run(other, f"muster move {RESOURCE} {other.hostname} --accept-data-loss")
+    cluster.settle()
+    mark, hold = cluster.mark(), f'id="{Hold(RESOURCE, holder.hostname).constraint}"'
+    assert hold in cluster.run(other, "cat /root/held.xml")
+    cluster.run(other, "pcs cluster cib-push /root/held.xml --config")
+    query = "cibadmin --query --scope constraints"
+    cluster.until(lambda: hold not in cluster.run(other, query), "the old hold is deleted")
+    cluster.ready()
+    assert (holder_of(cluster, RESOURCE), cluster.disturbances(mark)) == (other.hostname, [])
 
 
 def crash_without_failover(cluster, holder):

@@ -60,6 +60,15 @@ AWAITS_NODE = Message(
     "bring {node} back into service, or repair {resource} there; it then starts by itself. "
     + _RELEASE,
 )
+HOLD_UNCONFIRMED = Message(
+    "data-hold-unconfirmed",
+    "Pacemaker neither starts nor stops {resource}, because its hold on {node} may be outdated",
+    "the members have yet to confirm that hold after the cluster's start, or it had ended and has"
+    " come back with an old configuration, so that {node} may have old files",
+    "check that muster-supervisor runs on the members, and wait a minute. If this remains, run"
+    " `sudo muster move {resource} NODE --accept-data-loss`, where NODE has the current files. If"
+    " {resource} is running, leave NODE out; Pacemaker may then move it",
+)
 NODE_REMOVED = Message(
     "data-node-removed",
     "{resource} is kept stopped, because the only copy of its data was on the former member {node}",

@@ -48,8 +48,10 @@ def findings(cluster: ClusterState) -> Iterator[Problem]:
 
 def _find_waiting(cluster: ClusterState) -> Iterator[Problem]:
     """Yield the services that only the node with their files may start."""
-    for hold in only_copy.of_bans(cluster.placement.bans, [each.name for each in cluster.nodes]):
-        if hold.is_lost:
+    for hold in only_copy.of_placement(cluster.placement, [each.name for each in cluster.nodes]):
+        if not hold.is_granted:
+            yield last_copy.HOLD_UNCONFIRMED(resource=hold.resource, node=hold.node)
+        elif hold.is_lost:
             yield last_copy.NODE_REMOVED(resource=hold.resource, node=hold.node)
         elif hold.node not in cluster.online or not _runs_on(cluster, hold.resource, hold.node):
             yield last_copy.AWAITS_NODE(resource=hold.resource, node=hold.node)

@@ -218,7 +218,7 @@ def test_step_releases_the_services_of_its_node_only_with_the_override(pair, nam
     assert deletions == []
     pair.set(ACCEPTS_LOSS, name)
     STEPS[name](pair)
-    assert {*deletions} == {"--delete"}
+    assert {*deletions} == {"--delete-all"}
 
 
 def test_client_and_helper_use_the_same_names():
