@@ -104,5 +104,7 @@ def lose_all_nodes(agents):
     agents.set("record", None)
     with mock.patch.object(standby, "_BRISK", 0):  # their jobs report at once
         agents.boot(*members)
-    agents.monitor_until(lambda: agents.code(agents.a) == RESTORE_AWAITED.code, *members)
+    awaited = RESTORE_AWAITED.code
+    agents.monitor_until(lambda: agents.record or agents.code(agents.a) == awaited, *members)
+    assert agents.record is None, "the database has returned unasked"
     return members

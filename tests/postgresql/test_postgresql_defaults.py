@@ -72,10 +72,12 @@ def test_guarantees_of_a_new_database_outlast_a_failover_and_a_rewind(agents, se
     a, b = agents.a, agents.b
     create_anew(served)
     served.start()
+    refusals = [refuses_alter_system(each) for each in served.all]
+    logins = [each for each in (PLAIN, ENCRYPTED) if served.admits(a, each)]
+    assert (refusals, logins) == ([True] * 3, [ENCRYPTED])
     (a.data.parent / "root.crt").write_text(served.secret["ca_certificate"])
     verified = f"sslmode=verify-ca sslrootcert={a.data.parent}/root.crt"
-    assert all(map(refuses_alter_system, served.all))
-    assert [served.admits(a, each) for each in (PLAIN, ENCRYPTED, verified)] == [False, True, True]
+    assert served.admits(a, verified)
     assert not served.survey(a, messages.TLS_OPTIONAL)
 
     a.query("ALTER ROLE app SET synchronous_commit = off")
@@ -83,6 +85,7 @@ def test_guarantees_of_a_new_database_outlast_a_failover_and_a_rewind(agents, se
     assert all(map(refuses_alter_system, served.all))
     for member in (a, b):
         assert "pg_hba.conf" in served.psql(member, options=PLAIN).stderr
+        assert served.admits(member, ENCRYPTED)
         assert served.admits(member, verified)
     published = dict(served.secret)
     assert primary.back_up(b)
@@ -170,8 +173,8 @@ def test_standby_that_is_pointed_at_a_primary_by_hand_leaves_it_again(agents, se
     write_by_hand(b, f"Primary_Conninfo '{b.conninfo('a')} application_name=b'\n")
     wait_for(lambda: "b" in a.standbys())
     assert agents.act(b, "monitor") == ocf.SUCCESS  # it streams, so no job changes its source
-    wait_for(lambda: "primary_conninfo" in served.finding(b, messages.SETTINGS_REMOVED))
     wait_for(lambda: "b" not in a.standbys())
+    wait_for(lambda: "primary_conninfo" in served.finding(b, messages.SETTINGS_REMOVED))
 
 
 def test_no_standby_is_promoted_without_the_commits_of_a_removed_override(

@@ -129,7 +129,7 @@ async def test_rule_stays_if_destroy_does_not_see_the_last_root_volume_go(region
 async def test_nodes_launch_before_the_rule_works_but_are_deleted_only_under_it(region, tmp_path):
     recycle_bin = region.estate.recycle_bin
     recycle_bin.pending_seconds = 1800
-    cluster = Cluster(region, tmp_path, spec=GROUP)
+    cluster = Cluster(region, tmp_path, spec=GROUP, keep_deleted_volumes_days=7)
     applying = asyncio.create_task(asyncio.to_thread(cluster.changed(image_id=IMAGE).apply))
     try:
         await until(lambda: applying.done() or len(region.estate.instances) == 3, APPLY)

@@ -53,9 +53,16 @@ def test_own_image_gets_the_files_of_its_system(base):
 
 def test_rhel_gets_an_archive():
     assert init("postgresql", ARM_RPM)[0] == 0
+    assert Path("db/archive.tf").exists()
     bucket = spec("db")["resource"][0]["options"]["archive"].split("/")[2]
     assert bucket in Path("db/archive.tf").read_text()
     assert "install pgbackrest" in Path("db/setup.sh").read_text()
+
+
+def test_archive_on_rhel_needs_no_epel():
+    assert init("postgresql", ARM_RPM)[0] == 0
+    hosts = re.findall(r"https://([\w.]+)", Path("db/setup.sh").read_text())
+    assert {*hosts} == {"download.postgresql.org"}
 
 
 @pytest.mark.parametrize("package", [ARM_RPM, DEB])

@@ -123,9 +123,10 @@ def checked(folder):
 def test_nothing_is_written_if_files_would_stay_behind_or_check_would_warn(
     line, advice, tmp_path, monkeypatch
 ):
-    err, words = io.StringIO(), shlex.split(line)
-    monkeypatch.delattr(command.folder, "write")  # one case names a folder outside
-    assert cli.main(["init", *words, "--port=443", ALARM], Context(err=err)) == 2
+    err, words, written = io.StringIO(), shlex.split(line), []
+    # One case names a folder outside.
+    monkeypatch.setattr(command.folder, "write", lambda target, *_: written.append(target))
+    assert (cli.main(["init", *words, "--port=443"], Context(err=err)), written) == (2, [])
     assert (advice in err.getvalue(), tree(tmp_path)) == (True, {})
 
 

@@ -64,6 +64,8 @@ async def verdict(web):
 
 
 async def test_doctor_warns_and_names_the_address_until_it_is_confirmed(web, aws, topic):
+    code, out, _ = await web.muster("doctor")
+    assert (code, out.startswith("warning")) == (0, True)
     assert (await verdict(web))[:2] == ("warning", "alarms-without-recipient")
     await subscribe(aws, topic)
     code, out, _ = await web.muster("doctor")
