@@ -125,6 +125,8 @@ def reason(errors: Sequence[ErrorDetails], path: Path = ()) -> str:
     if path[:1] + path[2:] == ("shared_disk", "create", "size"):
         return f"{why}; the unit is GiB"
     if re.fullmatch(r"resource\.[0-9]+\.data(\.[0-9]+)?", dotted(path)):
+        if text.lower() in {"", "none"}:  # as in `muster init --data none`
+            return f"{why}; write data = [] for a service without files"
         directory = text if re.fullmatch(r"/[\w./@+-]{1,200}", text) else "/srv/app"
         entry = f'{{ directory = "{directory}", on = "NAME" }}'
         return f"{why}; write {entry}, with the name of a [[shared_disk]] or [[efs]]"

@@ -124,3 +124,9 @@ def test_only_a_new_service_or_directory_is_refused_in_a_running_cluster():
     for configured in ({"db"}, {"data-srv-db"}):
         [found] = left_behind.introduced(wrong, configured)
         assert found.code == storage.USUAL_DIRECTORY_STAYS.code
+
+
+@pytest.mark.parametrize("value", ['"none"', '"None"', '["none"]', '""'])
+def test_none_as_in_init_is_refused_with_the_form_that_a_spec_takes(muster, value):
+    code, out = muster(f"{HEAD}{SHOP}data = {value}\n", "check", "--no-build", "-")
+    assert (code, "write data = [] " in out) == (1, True)
