@@ -1,10 +1,12 @@
 """The checkout being packaged, and its metadata."""
 
+import fcntl
 import hashlib
 import os
 import subprocess
 import tomllib
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -21,6 +23,14 @@ class Checkout:
     def build(self) -> Path:
         """Intermediate files, safe to delete."""
         return self.root / "build"
+
+    @contextmanager
+    def building(self, name: str) -> Iterator[None]:
+        """Wait for any other build of this target: both would use the same folders."""
+        self.build.mkdir(exist_ok=True)
+        with (self.build / f"{name}.lock").open("w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            yield
 
     @property
     def dist(self) -> Path:

@@ -42,21 +42,22 @@ def build(checkout: Checkout, target: Target) -> Path:
     stamp = checkout.build / f"{target.name}.inputs"
     strip = libraries.find_strip(target.machine)
     inputs = digest(inputs_of(checkout.root), checkout.version, str(checkout.epoch), strip)
-    if is_intact(package) and stamp.exists() and stamp.read_text(encoding="ascii") == inputs:
-        return package
-    stage = checkout.build / target.name
-    tree.stage(checkout, stage, target)
-    _changelog(checkout, stage, version, target)
-    _control(checkout, stage, version, target)
-    tree.normalise(stage, checkout.epoch)
-    for name in SCRIPTS:
-        (stage / "DEBIAN" / name).chmod(0o755)
-    checkout.dist.mkdir(exist_ok=True)
-    # Build under a temporary name, so that a concurrent installation gets a complete package.
-    partial = checkout.build / package.name
-    _pack(stage, partial, checkout.epoch)
-    publish(partial, package)
-    stamp.write_text(inputs, encoding="ascii")
+    with checkout.building(target.name):
+        if is_intact(package) and stamp.exists() and stamp.read_text(encoding="ascii") == inputs:
+            return package
+        stage = checkout.build / target.name
+        tree.stage(checkout, stage, target)
+        _changelog(checkout, stage, version, target)
+        _control(checkout, stage, version, target)
+        tree.normalise(stage, checkout.epoch)
+        for name in SCRIPTS:
+            (stage / "DEBIAN" / name).chmod(0o755)
+        checkout.dist.mkdir(exist_ok=True)
+        # Build under a temporary name, so that a concurrent installation gets a complete package.
+        partial = checkout.build / package.name
+        _pack(stage, partial, checkout.epoch)
+        publish(partial, package)
+        stamp.write_text(inputs, encoding="ascii")
     return package
 
 

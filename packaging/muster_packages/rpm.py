@@ -42,17 +42,18 @@ def build(checkout: Checkout, target: Target | None = None) -> Path:
     stamp = checkout.build / f"{target.name}.inputs"
     strip = libraries.find_strip(target.machine)
     inputs = digest(inputs_of(checkout.root), checkout.version, str(checkout.epoch), strip)
-    if is_intact(package) and stamp.exists() and stamp.read_text(encoding="ascii") == inputs:
-        return package
-    stage = checkout.build / target.name
-    tree.stage(checkout, stage, target)
-    _foretell_byte_code(stage, target.distribution.python_version)
-    tree.normalise(stage, checkout.epoch)
-    files = checkout.build / f"{target.name}.files"
-    files.write_text("".join(f"{line}\n" for line in _listed(stage)), encoding="utf-8")
-    checkout.dist.mkdir(exist_ok=True)
-    publish(_pack(checkout, target), package)
-    stamp.write_text(inputs, encoding="ascii")
+    with checkout.building(target.name):
+        if is_intact(package) and stamp.exists() and stamp.read_text(encoding="ascii") == inputs:
+            return package
+        stage = checkout.build / target.name
+        tree.stage(checkout, stage, target)
+        _foretell_byte_code(stage, target.distribution.python_version)
+        tree.normalise(stage, checkout.epoch)
+        files = checkout.build / f"{target.name}.files"
+        files.write_text("".join(f"{line}\n" for line in _listed(stage)), encoding="utf-8")
+        checkout.dist.mkdir(exist_ok=True)
+        publish(_pack(checkout, target), package)
+        stamp.write_text(inputs, encoding="ascii")
     return package
 
 
