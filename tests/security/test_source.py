@@ -54,6 +54,8 @@ ARGUED = {
     # ADR 51: here it limits the cleanup to one resource, instead of its group or clone.
     'only = ("--force",) if alone else ()',
     'return ("cibadmin", "--upgrade", "--force")',  # ADR 81: pcs would run it on the live CIB
+    # ADR 100: cibadmin requires it for any deletion of several elements; it skips no check.
+    'return ("cibadmin", "--delete-all", "--force", "--xpath", xpath)',
     'FORCE = "--force"',  # in the comments of an export; muster never runs these commands
     'yield ("property", "set", word, "--force")',  # ADR 94: pcs does not know milliseconds
     '_BESIDE_ONE_ALIKE = "--force"',
