@@ -234,7 +234,7 @@ def below(planned, prefix):
     return [each for address, each in planned.items() if address.startswith(prefix)]
 
 
-def assert_permissions(planned, module, report):
+def assert_permissions(planned, module, report, *, has_data_volume):
     name = report.spec.cluster.name
     role, agent = (
         json.loads(planned[f"{module}aws_iam_role_policy.{each}"]["policy"])["Statement"]
@@ -245,6 +245,9 @@ def assert_permissions(planned, module, report):
         [token] = [each for each in wanted if each["Sid"] == "ClusterToken"]
         token["Action"].remove("secretsmanager:CreateSecret")
         token["Action"].remove("secretsmanager:TagResource")
+    if has_data_volume:
+        [reads] = [each for each in wanted if each["Sid"] == "Discover"]
+        reads["Action"] = [*{*reads["Action"], "ec2:DescribeSnapshots", "ec2:DescribeVolumes"}]
     assert normalized(role) == normalized(wanted), module
     assert agent == statements.ssm_agent(statements.Scope("eu-west-1", ACCOUNT, name))
     assert unscoped([*role, *agent]) == set(), module
@@ -282,7 +285,8 @@ async def compared_plan(tofu):
         module = f'module.each["{case}"].'
         report = checker.check(text.encode(), case, checker.Given(), build=False)
         assert report.valid, (case, report.problems)
-        assert_permissions(planned, module, report)
+        has_data_volume = tofu.variables["cases"][case]["has_database"]
+        assert_permissions(planned, module, report, has_data_volume=has_data_volume)
         assert_rules(planned, module, report.spec)
         assert_routes(planned, module, report.spec)
         if case.partition("-")[2] in {*SPELLINGS, "twice"}:
