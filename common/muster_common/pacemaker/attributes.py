@@ -32,6 +32,7 @@ ONLY_COPY        permanent     supervisor         Pacemaker, all                
 REBOOTS          permanent     client, helper     helper, musterd, client       after the reboot
 RELEASED         permanent     client, helper     supervisor                    after the run
 RETIRING         permanent     helper             helper                        if the node returns
+RING_BOUND       permanent     database           database                      with the node
 SAVED_AT         permanent     watchdog           none                          with the node
 SCORE_PREFIX     permanent     database           Pacemaker, all                with the node
 TAKEOVER         permanent     helper             helper, musterd               with the node
@@ -41,6 +42,7 @@ COMMITS_FENCED   transient     fence agent        musterd, helper, client
 DISK_STANDBY     transient     supervisor         supervisor                    when disks work
 DRILL_KILL       transient     client, supervisor client, supervisor            after the kill
 FENCE_ERROR      transient     fence agent        musterd                       when fencing works
+FENCE_WAITS      transient     both agents        musterd                       after the fence
 HELD             transient     helper             client, musterd
 HOLD             transient     supervisor         supervisors                   after the inquiry
 HOLDING          transient     database           database
@@ -139,6 +141,9 @@ BACKUP = "muster-backup"
 FENCE_ERROR = "muster-fence-error-"
 """With a node's name: the attribute in which another node reports why it cannot fence that one."""
 
+FENCE_WAITS = "muster-fence-waits-"
+"""With a node's name: why this member cannot confirm that the node can commit nothing."""
+
 PROBING = "muster-probing-"
 """With an address's id: an attribute that is set and deleted to make Pacemaker reschedule."""
 
@@ -219,6 +224,9 @@ COMMITS_FENCED = "muster-commits-fenced-"
 
 REFUSED_TERM = "muster-refused-"
 """With a database's id: the term of the last primary that this member has refused."""
+
+RING_BOUND = "muster-ring-bound-"
+"""With a database's id: the node's agent gives up a promotion when Corosync's ring changes."""
 
 NOT_ASSUMED_AT = "muster-not-assumed"
 """The transient node attribute with the time of the fallback's last refusal on that node."""
