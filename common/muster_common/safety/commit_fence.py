@@ -15,7 +15,7 @@ _DATABASE, _ADDRESSES = "postgresql", frozenset({"awsaddress", "balancer"})
 _POLICIES = frozenset({"", "stop", "demote", "suicide", "fence"})  # no-quorum-policy
 _MIN_MEMBERS = 3
 _PRIMITIVES = "configuration/resources//primitive"
-_RUNNING = frozenset(
+RUNNING = frozenset(
     {("start", "0"), ("promote", "0"), ("demote", "0"), ("monitor", "0"), ("monitor", "8")}
 )
 
@@ -119,7 +119,7 @@ def is_left_active(state: Element, database: str, *, may_expire: bool = False) -
     pending, last = _read_actions(state, database)
     if pending:  # as in Pacemaker's `process_pending_action`
         return pending <= {"start", "promote"} and not may_expire
-    return last in _RUNNING
+    return last in RUNNING
 
 
 def is_left_changing_role(state: Element, database: str) -> bool:
@@ -136,12 +136,17 @@ def is_left_changing_role(state: Element, database: str) -> bool:
 
 
 def _read_actions(state: Element, database: str) -> tuple[set[str], tuple[str, str]]:
-    """Return the pending actions, and the last finished one with its exit status."""
+    history = state.find(f"lrm/*/lrm_resource[@id='{database}']")
+    return read_actions(Element("lrm_resource") if history is None else history)
+
+
+def read_actions(history: Element) -> tuple[set[str], tuple[str, str]]:
+    """Return a resource's pending actions, and the last finished one with its exit status."""
     # A recurring monitor's failure stops nothing.
-    entries = state.findall(f"lrm/*/lrm_resource[@id='{database}']/lrm_rsc_op[@interval='0']")
+    entries = history.findall("lrm_rsc_op[@interval='0']")
     # The DC records its own timeout without a call id, and no later result replaces this copy.
     waiting = [each for each in entries if each.get("call-id") == "-1"]
-    if [each.get("id") for each in waiting] == [f"{database}_last_failure_0"]:
+    if [each.get("id") for each in waiting] == [f"{history.get('id')}_last_failure_0"]:
         entries.remove(waiting[0])
     results = [
         (int(each.get("call-id", "0")), each.get("operation", ""), each.get("rc-code", ""))
@@ -151,7 +156,19 @@ def _read_actions(state: Element, database: str) -> tuple[set[str], tuple[str, s
     return {name for call, name, _ in results if call < 0}, (action, status)
 
 
-def _list_others(cib: Element) -> set[str]:
+def list_covered(cib: Element) -> set[str]:
+    """Return the primitives that need no hold: the database, its addresses, and fence devices."""
+    devices = (x for x in cib.iterfind(_PRIMITIVES) if _read_agent(cib, x)[0] == "stonith")
+    return {each.get("id", "") for each in (*devices, *_list_own(cib))}
+
+
+def is_database(cib: Element, primitive: Element) -> bool:
+    """Return True for a primitive of muster's PostgreSQL."""
+    return _read_agent(cib, primitive) == ("ocf", "muster", _DATABASE)
+
+
+def _list_own(cib: Element) -> list[Element]:
+    """Return the database's primitive, and those of the addresses that are placed with it."""
     database, tops = find_database(cib), cib.findall("configuration/resources/*")
     clones = {top.get("id") for top in tops if database in top.findall("primitive")}
     placed = {
@@ -159,20 +176,23 @@ def _list_others(cib: Element) -> set[str]:
         for each in cib.iterfind("configuration/constraints/rsc_colocation")
         if each.get("with-rsc") in clones and each.get("score", "").lstrip("+") == "INFINITY"
     }
-    covered = {
-        each.get("id", "")
+    return [
+        each
         for top in tops
         for each in top.iter("primitive")
         if each is database or (_is_address(each) and placed & {top.get("id"), each.get("id")})
-    }
-    # A deleted resource may still be running.
-    active = (
-        each
-        for each in cib.iterfind("status/node_state/lrm/*/lrm_resource")
-        if _read_last_result(each) not in {("stop", "0"), ("monitor", "7")}
-    )
-    resources = (*cib.iterfind(_PRIMITIVES), *(top for top in tops if top.tag == "bundle"), *active)
-    return {each.get("id", "") for each in resources if each.get("class") != "stonith"} - covered
+    ]
+
+
+def _list_others(cib: Element) -> set[str]:
+    return {each.get("id", "") for each in cib.iterfind(_PRIMITIVES)} - list_covered(cib)
+
+
+def _read_agent(cib: Element, primitive: Element) -> tuple[str, str, str]:
+    if template := primitive.get("template"):
+        found = cib.find(f"configuration/resources/template[@id='{template}']")
+        primitive = primitive if found is None else found
+    return primitive.get("class", ""), primitive.get("provider", ""), primitive.get("type", "")
 
 
 def _is_address(primitive: Element) -> bool:
