@@ -14,6 +14,8 @@ MOVE_SWITCH      meta          administrator      supervisor                    
 LOG_FILES        meta          administrator      client                        by its writer
 BAN_PREFIX       constraint    supervisor         supervisor, musterd, helper   by its writer
 ONLY_COPY        constraint    supervisor         Pacemaker, all                with the finding
+FENCE_HOLD       constraint    fence agent        Pacemaker, all                once the node is off
+STOP_PENDING     constraint    supervisor         Pacemaker                     with the attribute
 DATA_LEDGER      property      data agent, helper all                           never
 HELD_SERVICES    property      supervisor, client supervisor                    never
 VOLUME_SWITCHES  property      client, members    client, helper                after 20 more
@@ -63,6 +65,7 @@ ROLE_ACCESS      transient     supervisor, helper musterd                       
 SERIES           transient     supervisor         supervisors                   after a quiet time
 SETTINGS_CONSENT transient     client             database
 SETTINGS_STAGE   transient     database           database, helper              at a stop
+STOP_PENDING     transient     supervisor         Pacemaker, all                if EC2 says running
 STOPPING         transient     watchdog           watchdog                      at the next start
 STORE_QUERY      transient     helper             supervisor                    after the reply
 STRANDED         transient     supervisor         musterd                       with a successor
@@ -298,3 +301,12 @@ ONLY_COPY = "muster-only-copy-"
 
 RELEASED = "muster-released-"
 """With a resource: the node attribute that lets its present run end on another node."""
+
+FENCE_HOLD = "muster-fence-hold-"
+"""With a node's name: the constraint that keeps its resources stopped after a commit fence."""
+
+STOP_PENDING = "muster-stop-pending"
+"""The transient attribute of a member that EC2 is stopping, and the constraint that prefers others.
+
+The value is EC2's state and the time of the write (`safety.last_choice`).
+"""
