@@ -20,7 +20,6 @@ from muster_agent.postgresql.rules import Record
 from muster_common.records.revision import Revision
 from muster_common.records.snapshot import Snapshot
 from muster_common.replicas.model import TOPIC
-from muster_sim.postgresql import commit_fence
 from muster_sim.postgresql.database import RUN
 from muster_sim.postgresql.files import at
 from muster_sim.postgresql.kernel import Group
@@ -79,6 +78,10 @@ class Seat:
     published_at: float = 0.0
     pending: str = ""  # the action, but for a recurring one, that has no result yet
     stale_until: float = 0.0  # after a pause, its Corosync still shows the former ring
+    former_ring: tuple = ()  # its number and members
+    is_unclean: bool = False  # a stop has failed
+    is_leaving: bool = False  # it has asked to shut down
+    service_action: Group | None = None
 
 
 class SimView(View):
@@ -167,6 +170,29 @@ class SimCluster:
     def get_own_seat(self, node):
         return self.outcasts.get(node.name) or self.seats[node.name]
 
+    def list_ring(self, node):
+        """Return the members that a node's own Corosync shows."""
+        if not (seat := self.get_own_seat(node)).is_lost:
+            return self.list_present()
+        return seat.former_ring[1] if self.kernel.now < seat.stale_until else {node.name}
+
+    def get_ring_number(self, node):
+        if not (seat := self.get_own_seat(node)).is_lost:
+            return self.ring
+        return seat.former_ring[0] + (self.kernel.now >= seat.stale_until)
+
+    def is_barred(self, name):
+        """Return True if Pacemaker would not run the database on a node."""
+        seat = self.seats[name]
+        return seat.failures >= _THRESHOLD or seat.is_unclean or seat.is_leaving
+
+    def await_token(self):
+        """Return once Corosync delivers the caller's messages."""
+        while self.kernel.now <= self._stalled_until:
+            self.kernel.sleep(self._stalled_until - self.kernel.now + 0.01)
+        if (left := self.get_own_seat(getcurrent().node).stale_until - self.kernel.now) > 0:
+            self.kernel.sleep(left)
+
     def is_settled(self, node):
         if self.kernel.now < self.get_own_seat(node).stale_until:
             return True
@@ -175,10 +201,8 @@ class SimCluster:
         return self.is_quorate and not is_missing and not self.get_own_seat(node).is_lost
 
     def join(self, node):
-        """Add a node that has booted, unless Pacemaker still has to fence it."""
-        seat = self.seats[node.name]
-        if seat.is_online or seat.is_expected:
-            self._fence(node)
+        """Add a node that has booted. A fence that is pending for it goes on."""
+        self._forget(node)
         node.is_on = True
         self.ring += 1
         self.outcasts.pop(node.name, None)
@@ -191,11 +215,17 @@ class SimCluster:
         self._touch()
 
     def readmit(self, node, *, has_winning_cib=False):
-        """Let a fenced node return without a boot. Pacemaker takes it for healthy."""
-        former = self.outcasts.pop(node.name)
+        """Let a lost node return without a boot. Fenced or not, Pacemaker takes it for healthy."""
+        former = self.outcasts.pop(node.name, None) or self.seats[node.name]
         node.is_isolated = node.is_hung = False
         self.ring += 1
-        self.seats[node.name] = Seat(is_online=True, is_expected=True, action=former.action)
+        self._forget(node)
+        self.seats[node.name] = Seat(
+            is_online=True,
+            is_expected=True,
+            action=former.action,
+            service_action=former.service_action,
+        )
         self.cib.transient[node.name] = former.minority.transient.get(node.name, {})
         self.world.tell(node, "returns")
         self.world.counts["returns without a boot"] += 1
@@ -218,6 +248,7 @@ class SimCluster:
 
         def notice():
             if self.seats[node.name] is seat and not seat.is_lost:
+                seat.former_ring = self.ring, self.list_present()
                 seat.is_lost, seat.minority = True, self.cib.copy()
                 self.ring += 1
                 self._touch()
@@ -237,6 +268,12 @@ class SimCluster:
         for action in ("demote", "stop") if seat.role == PROMOTED else ("stop",):
             if self.get_own_seat(node) is seat and node.is_on:
                 self._execute(node, action, is_heard=False)
+        self._await_service(seat)
+        if self.get_own_seat(node) is seat and self.world.service:
+            self.world.service.running.discard(node.name)
+
+    def _await_service(self, seat):
+        self.kernel.wait(lambda: seat.service_action is None or not seat.service_action.is_alive)
 
     def _is_unaware(self, node, seat):
         return node.is_hung or self.kernel.now < seat.stale_until
@@ -245,17 +282,36 @@ class SimCluster:
         """End a fence, and leave the node running."""
         self.world.tell(node, "cannot commit")
         self.world.counts["fences of commits"] += 1
-        self.outcasts[node.name], self.seats[node.name] = self.seats[node.name], Seat()
+        if not (seat := self.seats[node.name]).is_lost:  # it hears of its fence, and reboots
+            node.power_off()
+            self.note_fence(node)
+            self.world.restart_later(node)
+            return
+        self.outcasts[node.name] = seat
         node.is_deposed = node.is_on
-        self.cib.transient.pop(node.name, None)
-        self._touch()
+        self._forget(node)
+        self.kernel.later(self.random.choice((0.5, 3, 15, 60)), partial(self.heal, node, seat))
 
-    def _fence(self, node):
+    def heal(self, node, seat):
+        """End the cut of a node that has had this seat since."""
+        self.kernel.wait(lambda: not node.is_paused)
+        if node.is_on and self.get_own_seat(node) is seat and seat.is_lost:
+            self.readmit(node, has_winning_cib=self.random.random() < 0.3)
+
+    def note_fence(self, node):
+        """End the fence of a node that is off."""
         self.world.tell(node, "is fenced")
-        node.power_off()
+        self._remove(node)
+
+    def _remove(self, node):
+        self.ring += node.name in self.list_present()
+        self._forget(node)
+
+    def _forget(self, node):
         self.seats[node.name] = Seat()
         self.cib.transient.pop(node.name, None)
-        self.world.note_fence(node)
+        if self.world.service:
+            self.world.service.forget(node.name)
         self._touch()
 
     # --- the CIB ---
@@ -307,10 +363,7 @@ class SimCluster:
 
     def change(self, text, change):
         node = getcurrent().node
-        while self.kernel.now <= self._stalled_until:
-            self.kernel.sleep(self._stalled_until - self.kernel.now + 0.01)
-        if (left := self.get_own_seat(node).stale_until - self.kernel.now) > 0:
-            self.kernel.sleep(left)
+        self.await_token()
         outcome = change(self.get_own_seat(node).minority or self.cib)
         self.world.tell(node, text)
         self._save()
@@ -359,7 +412,7 @@ class SimCluster:
 
     def _stop_without_quorum(self):
         for name, seat in self.seats.items():
-            if not seat.is_lost and seat.role in {PROMOTED, UNPROMOTED}:
+            if not (seat.is_lost or seat.is_unclean) and seat.role in {PROMOTED, UNPROMOTED}:
                 self._recover(self.world.nodes[name], seat)
                 return True
         return False
@@ -370,14 +423,14 @@ class SimCluster:
         self._expire_failures()
         if self.kernel.now < self._stalled_until:
             return True
-        if lost := [name for name, seat in seats.items() if seat.is_lost]:
-            seat = seats[lost[0]]
-            commit_fence.race(self.world, nodes[lost[0]], self.random.uniform(2, 12))
-            if seats[lost[0]] is seat:
-                self._fence(nodes[lost[0]])
+        if unclean := [name for name, seat in seats.items() if seat.is_lost or seat.is_unclean]:
+            self.world.fencer.fence(unclean)
             return True
         for name, seat in seats.items():
             if seat.is_online and seat.role is None:
+                if self.world.service:
+                    self._await_service(seat)
+                    self.world.service.probe(name)
                 self._execute(nodes[name], "monitor", is_probe=True)
                 return True
         for name, seat in seats.items():
@@ -385,10 +438,29 @@ class SimCluster:
                 self._recover(nodes[name], seat)
                 return True
         for name, seat in seats.items():
-            if seat.role == STOPPED and seat.failures < _THRESHOLD:
+            if seat.role == STOPPED and not self.is_barred(name):
                 self._execute(nodes[name], "start")
                 return True
-        return self._move_role()
+        service = self.world.service
+        return self._move_role() or bool(service and service.take_step()) or self._release()
+
+    def shut_down(self, node):
+        """Have a node leave in order, and boot again."""
+        self.seats[node.name].is_leaving = node.name in self.list_present()
+        self._touch()
+
+    def _release(self):
+        for name, seat in self.seats.items():
+            if seat.is_leaving and (node := self.world.nodes[name]).is_on:
+                if seat.role != STOPPED:
+                    self._recover(node, seat)
+                    return True
+                self.world.tell(node, "leaves")
+                node.power_off()
+                self._remove(node)
+                self.world.restart_later(node)
+                return True
+        return False
 
     def _expire_failures(self):
         for seat in self.seats.values():
@@ -399,7 +471,7 @@ class SimCluster:
         if seat.role == PROMOTED:
             self._execute(node, "demote")
         if self._execute(node, "stop") not in {None, ocf.SUCCESS}:
-            self._fence(node)
+            seat.is_unclean = True
 
     def prefer(self, name):
         self.preferred = name
@@ -411,6 +483,7 @@ class SimCluster:
             name: (name == self.preferred, int(score) + 100 * (seat.role == PROMOTED))
             for name, seat in self.seats.items()
             if seat.role in {UNPROMOTED, PROMOTED} and not seat.has_failed and name != without
+            if not seat.is_leaving
             if (score := self.cib.scores.get(name, NEVER)) != NEVER
         }
         return max(ranks, key=ranks.get, default=None)

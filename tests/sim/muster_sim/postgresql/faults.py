@@ -21,6 +21,38 @@ def cut_power(world, node):
         world.kernel.later(world.random.uniform(5, 40), lambda: world.boot(node))
 
 
+def fail_host(world, node):
+    """Cut the power of a node that boots only after EC2's stop."""
+    if node.is_on:
+        world.commit()
+        node.power_off()
+        world.cluster.lose(node)
+
+
+def reboot(world, node):
+    world.cluster.shut_down(node)
+
+
+def fail_host_during_reboot(world, node):
+    reboot(world, node)
+    other = world.random.choice([each for each in world.nodes.values() if each is not node])
+    world.kernel.later(world.random.uniform(0, 6), lambda: inflict(world, fail_host, other))
+
+
+def flap(world, node):
+    """Cut a node off a few times, briefly."""
+
+    def repeat():
+        for _ in range(world.random.randint(1, 3)):
+            seat = world.cluster.seats[node.name]
+            inflict(world, isolate, node)
+            world.kernel.sleep(world.random.choice((3.2, 3.5, 6, 10)))
+            world.cluster.heal(node, seat)
+            world.kernel.sleep(world.random.uniform(0.5, 7))
+
+    world.kernel.later(0, repeat)
+
+
 def cut_all_power(world, _node):
     for node in world.nodes.values():
         cut_power(world, node)
@@ -172,6 +204,12 @@ def move(world, node):
     world.kernel.later(world.random.choice((0.5, 1.5, 10, 10)), lambda: world.cluster.prefer(None))
 
 
+def move_service(world, _node):
+    if world.service:
+        world.service.is_moving = True
+        world.cluster.prefer(world.cluster.preferred)
+
+
 def migrate(world, _node):
     world.is_migrated = True
 
@@ -225,6 +263,20 @@ def ambush(world, _node):
     name = choose((*_ACTIONS, *_JOBS, "promote", "promote", "standby.lock"))
     left = world.random.randint(1, 12 if name == "standby.lock" else 7)
     fault = choose((None, None, cut_power, kill_server, fill_volume, isolate, *[pause] * 3))
+    _set_trap(world, name, left, fault)
+
+
+def ambush_switchover(world, node):
+    """Lose a node at some step of a switchover, or of the second service's move."""
+    choose = world.random.choice
+    name = choose(("demote", "promote", "promote", "promote", "service"))
+    fault = choose((fail_host, flap, cut_corosync, cut_corosync_and_hang, pause, pause))
+    _set_trap(world, name, world.random.randint(1, 4), fault)
+    move_service(world, node) if name == "service" else move(world, node)
+
+
+def _set_trap(world, name, left, fault):
+    choose = world.random.choice
     hits_other = fault is not None and world.random.random() < 0.3
 
     def observe(group):
@@ -237,6 +289,7 @@ def ambush(world, _node):
     def strike(group):
         if fault is None:
             world.tell(group.node, f"FAULT: {name} is killed")
+            world.disturbed_at = world.kernel.now
             world.kernel.end(group)
         else:
             inflict(world, fault, choose([*world.nodes.values()]) if hits_other else group.node)
@@ -246,14 +299,16 @@ def ambush(world, _node):
 
 def inflict(world, fault, node):
     world.tell(node, f"FAULT: {fault.__name__}")
+    world.disturbed_at = world.kernel.now
     fault(world, node)
 
 
 FAILOVERS = (cut_power, cut_all_power, isolate, kill_server, freeze_server, move, change_settings)
 SURVIVALS = (
     *(cut_corosync, cut_corosync_and_hang, cut_power_after_refusal),
-    *(pause, pause_while_voters_change),
+    *(pause, pause_while_voters_change, flap, ambush_switchover),
 )
+HOST_FAULTS = (fail_host, reboot, fail_host_during_reboot, flap, ambush_switchover, move_service)
 NUISANCES = (
     *(block_port, delay_wal, delay_attributes, fill_volume, kill_job, kill_backend, delay_replay),
     *(run_batch, outrun_standbys, damage_primary),

@@ -3,30 +3,37 @@
 from dataclasses import replace
 
 from muster_agent.postgresql.pacemaker import OVERRIDE
-from muster_sim.postgresql import faults
+from muster_sim.postgresql import availability, faults
 from muster_sim.postgresql.cluster import PROMOTED
 from muster_sim.postgresql.database import SIZE
 from muster_sim.postgresql.kernel import Group, ViolationError
 from muster_sim.postgresql.node import patched
 from muster_sim.postgresql.restores import restore_data
 from muster_sim.postgresql.reversions import REVERSIONS, restore_unmigrated_configuration
+from muster_sim.postgresql.service import Service
 from muster_sim.postgresql.world import World
 from muster_sim.run import Verdict
 
 NO_PRIMARY = "no primary acknowledges commits"
 NO_STANDBY = "a standby does not vote"
+NO_SERVICE = "the second service does not run"
 _PATIENCE = 500.0  # seconds of calm; the longest pause between two copies is 300
-_CLUSTERS = ((3, False), (3, True), (3, True), (5, True))  # size and `is_migrated`, by seed
+# By seed: the size, `is_migrated`, and whether EC2 holds back every stop while the faults last.
+_CLUSTERS = (
+    *((3, False, False), (3, True, False), (3, True, False), (5, True, False)),
+    *((3, True, True), (3, True, True), (5, True, True), (5, True, True)),
+)
 _UNMIGRATED = 0.15  # the share of low marks that never rise
 _WAITING = 60.0  # seconds without a primary after which an administrator looks at it
 
 
 def live(seed, *, transcript=False):
     """Run the seed's life."""
-    size, is_migrated = _CLUSTERS[seed % len(_CLUSTERS)]
+    size, is_migrated, holds_stops = _CLUSTERS[seed % len(_CLUSTERS)]
     world = World(seed, transcript=transcript, size=size, is_migrated=is_migrated)
     life = Life(world)
-    world.kernel.later(0, life.run)
+    world.service = Service(world) if seed // len(_CLUSTERS) % 2 else None
+    world.kernel.later(0, life.run_without_stops if holds_stops else life.run)
     problem = ""
     with patched():
         try:
@@ -66,6 +73,24 @@ class Life:
         self.await_health()
         self.recovered_at = self._kernel.now
 
+    def run_without_stops(self):
+        """Commits must resume all the same. The stops land only at the end, for a full recovery."""
+        world, random = self._world, self._random
+        for node in world.nodes.values():
+            node.clock_error = random.uniform(-1, 1)
+        self.found()
+        world.fencer.holds_stops = True
+        watcher = self._kernel.start(Group(None, "watcher"), lambda: availability.watch(world))
+        kinds = [*random.sample(faults.HOST_FAULTS, 3), *random.sample(faults.SURVIVALS, 2)]
+        kinds += [random.choice(faults.FAILOVERS), random.choice(faults.NUISANCES), faults.ambush]
+        self._inflict(random.choices(kinds, k=random.randint(3, 8)), (0.3, 2, 6, 15, 40))
+        self._kernel.sleep(2 * availability.LIMIT)
+        self._calm_down()
+        self._kernel.end(watcher)
+        world.fencer.land_stops()
+        self.await_health()
+        self.recovered_at = self._kernel.now
+
     def _disturb(self, migrations):
         """Each life draws from a few kinds of faults, so that these meet each other often."""
         world, random = self._world, self._random
@@ -78,13 +103,17 @@ class Life:
             plan.insert(random.randrange(len(plan)), fault)
         if world.commits and world.min_copies == 2 and random.random() < 0.25:
             plan.insert(random.randrange(len(plan)), random.choice(faults.LOSSES))
+        self._inflict(plan, (0.3, 2, 6, 15))
+
+    def _inflict(self, plan, pauses):
+        world, random = self._world, self._random
         for fault in plan:
             primary = world.find_primary()
             is_aimed = primary is not None and fault is not faults.move and random.random() < 0.4
             node = primary.node if is_aimed else random.choice([*world.nodes.values()])
             faults.inflict(world, fault, node)
             if fault is not faults.ambush:
-                self._kernel.sleep(random.choice((0.3, 2, 6, 15)) * random.uniform(0.5, 1.5))
+                self._kernel.sleep(random.choice(pauses) * random.uniform(0.5, 1.5))
 
     def _calm_down(self):
         world = self._world
@@ -94,6 +123,8 @@ class Life:
         world.cluster.failure_timeout = 15.0
         self.calm_at = self._kernel.now
         world.tell(None, "calm")
+        for node in world.nodes.values():  # nobody stops a failed host without quorum
+            world.restart_later(node)
 
     def await_health(self):
         world, began = self._world, self._kernel.now
@@ -133,7 +164,7 @@ class Life:
             is_streaming = server is not None and server.receiver in primary.senders
             if not is_streaming or server.is_frozen or name not in record.voters.names:
                 return f"{NO_STANDBY}: {name}"
-        return ""
+        return NO_SERVICE if world.service and not world.service.running else ""
 
     def _may_wait(self):
         """Return True if data is destroyed, and the rest cannot show that it has every commit."""

@@ -22,7 +22,7 @@ from muster_agent.postgresql.settings import configuration, overrides, startup, 
 from muster_common import atomic_files
 from muster_common.errors import AgentError
 from muster_common.postgresql.options import NO_SECRET, Options
-from muster_sim.postgresql import restores, sql, tools
+from muster_sim.postgresql import fencer, restores, sql, tools
 from muster_sim.postgresql.database import (
     DATA,
     DIRECTORY,
@@ -213,6 +213,8 @@ class SimNode:
         if self.postmaster is not None:
             self.postmaster.end("no power")
         self.files.remove("/run/muster-postgresql")
+        if self.world.service:
+            self.world.service.running.discard(self.name)
 
 
 # --- what the agent gets from the operating system ---
@@ -318,6 +320,7 @@ _PATCHES = (
     (actions, "SOCKETS", at("/run")),
     (selinux, "ENFORCE", at("/sys/fs/selinux/enforce")),
     *restores.PATCHES,
+    *fencer.PATCHES,
     # These have tests of their own, and decide nothing about the data.
     (actions.Instance, "_require_software", _do_nothing),
     (actions.Instance, "_remove_overrides", _do_nothing),

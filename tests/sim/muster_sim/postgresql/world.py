@@ -7,6 +7,7 @@ from itertools import count
 from muster_agent.postgresql.directory.storage import REWINDING
 from muster_sim.postgresql.cluster import SimCluster
 from muster_sim.postgresql.database import DIRECTORY, SEGMENT, SIZE, Entry
+from muster_sim.postgresql.fencer import Fencer
 from muster_sim.postgresql.kernel import Kernel, ViolationError
 from muster_sim.postgresql.node import SimNode
 from muster_sim.postgresql.postmaster import Condition
@@ -27,7 +28,8 @@ class World:
         self.nodes = {name: SimNode(self, name, capacity) for name in "abcde"[:size]}
         self.is_migrated = is_migrated  # the CIB's mark allows the commit fence
         self.leader = None  # the last server to open as the primary
-        self.cluster = SimCluster(self)
+        self.cluster, self.fencer, self.service = SimCluster(self), Fencer(self), None
+        self.committed_at = self.disturbed_at = 0.0
         self.cut = set()  # pairs of names between which nothing passes
         self.gone = set()  # nodes that never boot again
         self.has_lost_volume = False
@@ -78,14 +80,14 @@ class World:
         if not node.is_on and node.name not in self.gone:
             self.cluster.join(node)
 
+    def restart_later(self, node):
+        self.kernel.later(self.random.uniform(4, 25), lambda: self.boot(node))
+
     # --- events ---
 
     def observe_step(self, group):
         if self.traps:
             self.traps = [trap for trap in self.traps if not trap(group)]
-
-    def note_fence(self, node):
-        self.kernel.later(self.random.uniform(3, 25), lambda: self.boot(node))
 
     def note_promotion(self, _server):
         self.counts["promotions"] += 1
@@ -98,6 +100,7 @@ class World:
             return
         self.check_primary(server)
         self.commits.append((lsn, record))
+        self.committed_at = self.kernel.now
         self.restored.clear()
         self.commit_traps = [trap for trap in self.commit_traps if not trap(server)]
 
