@@ -63,7 +63,7 @@ class Candidates:
 
 @dataclass(frozen=True, order=True)
 class PastFence:
-    """A successful fence action from Pacemaker's history."""
+    """A completed fence action from Pacemaker's history."""
 
     node: str
     at: str  # completion time, as Pacemaker formats it
@@ -135,7 +135,7 @@ class ClusterState:
     banned: tuple[tuple[str, str], ...] = ()  # resources, and where they may not run
     unreachable: frozenset[tuple[str, str]] = frozenset()  # those bans that move an address
     moves: tuple[Problem, ...] = ()  # constraints left by `pcs resource ban` or `move`
-    fences: tuple[PastFence, ...] = ()
+    fences: tuple[PastFence, ...] = ()  # the successful ones
     unseen: tuple[PastFence, ...] = ()  # of `CLUSTER_CLIENTS`, since `ACKNOWLEDGED`
     failed: frozenset[tuple[str, str]] = frozenset()  # resources, and where an action failed
     being_fenced: frozenset[str] = frozenset()  # nodes
@@ -149,6 +149,9 @@ class ClusterState:
     abandoned: Mapping[str, float] = field(default_factory=dict)
     # node -> why its latest fence has failed, unless one has succeeded since
     fence_failures: Mapping[str, str] = field(default_factory=dict)
+    failed_fences: Mapping[str, PastFence] = field(default_factory=dict)  # those fences, by node
+    # node that is being fenced -> member -> why it cannot end that fence early
+    fence_waits: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
     blocked: frozenset[str] = frozenset()  # resources that Pacemaker neither stops nor recovers
     starts: Mapping[str, Start] = field(default_factory=dict)  # by resource, where it runs
     last_actions: Mapping[tuple[str, str], LastAction] = field(default_factory=dict)  # id, node
@@ -184,6 +187,12 @@ class ClusterState:
     def unclean(self) -> frozenset[str]:
         """Return the names of the nodes that may still run, until they are fenced."""
         return frozenset(n.name for n in self.nodes if n.state is NodeCondition.UNCLEAN)
+
+    @cached_property
+    def unobserved(self) -> frozenset[str]:
+        """Return the unclean and offline nodes. What `resources` lists there may run, or not."""
+        away = {NodeCondition.UNCLEAN, NodeCondition.OFFLINE}
+        return frozenset(node.name for node in self.nodes if node.state in away)
 
     @property
     def remotes(self) -> tuple[ClusterNode, ...]:

@@ -32,7 +32,7 @@ from muster_common.model.reboot_mark import RebootMark, Stage
 from muster_common.model.reports import local_data, retries, unit_reports
 from muster_common.model.scaling_group import Takeover
 from muster_common.model.work_mark import WORKS, WorkMark
-from muster_common.pacemaker import crm_mon, failed_actions, fallback
+from muster_common.pacemaker import crm_mon, failed_actions, fallback, fence_history
 from muster_common.pacemaker.attributes import (
     ACCEPTS_LOSS,
     ACKNOWLEDGED,
@@ -67,9 +67,9 @@ from muster_common.pacemaker.crm_mon import (
     attribute_values,
     parse_timestamp,
 )
+from muster_common.pacemaker.fence_history import CONTROLLER
 from muster_common.pacemaker.placement import node_states, read_node_list, read_placement
 
-CONTROLLER = "pacemaker-controld"  # requests the fences that the cluster itself initiates
 # Relays a node's request for its own fence, the DC's or a user's (`create_remote_stonith_op`).
 FENCER = "pacemaker-fenced"
 CLUSTER_CLIENTS = frozenset({CONTROLLER, FENCER})
@@ -119,7 +119,8 @@ def read(root: Element) -> ClusterState | None:
     offers = (value.split(" ") for value in attribute_values(root, OFFER).values())
     events, failures = crm_mon.fence_events(root), failed_actions.read(root)
     resources, histories = crm_mon.resources(root), crm_mon.resource_histories(root)
-    fences = tuple(_past_fences(root, events))
+    fences, overtaken = tuple(_past_fences(root, events)), fence_history.find_overtaken(root)
+    decisive = [each for each in events if each not in overtaken]
     latest = {each.node: each for each in sorted(fences, key=completed)}
     last_actions = dict(_last_actions(histories))
     total = [ban for ban in placement.bans if ban.is_total]
@@ -151,10 +152,12 @@ def read(root: Element) -> ClusterState | None:
             if (each.status, each.client) == ("pending", FENCER) and each.target in outline.online
         ),
         retries=dict(_retries(root, failures)),
-        fenced=_rebooted(events),
+        fenced=_rebooted(decisive),
         fenced_off=_fenced_off(events),
-        abandoned=_abandoned(root, events),
-        fence_failures=_fence_failures(root, events),
+        abandoned=_abandoned(root, decisive),
+        fence_failures=_fence_failures(root, decisive),
+        failed_fences=fence_history.find_last_failures(decisive),
+        fence_waits=fence_history.read_waits(root),
         blocked=frozenset(each.id for each in resources if each.blocked),
         starts=dict(_starts(resources, last_actions)),
         last_actions=last_actions,
