@@ -197,17 +197,19 @@ class ResourceStatus:
     group: str
     """Its group, if any."""
     state: str
-    """Started, Stopped, Failed or Pending."""
+    """Started, Stopped, Failed or Pending. It is never Started or Stopped with `lost_on`."""
     node: str
     """The node on which it runs, if any."""
     role: str = ""
-    """Started, Promoted, Unpromoted, Stopped, or a transition: Starting, Stopping, ..."""
+    """Started, Promoted, Unpromoted, Stopped, Unknown, or a transition: Starting, Stopping, ..."""
     managed: bool = True
     """Whether Pacemaker starts, stops and moves it."""
     disabled: bool = False
     """Whether it, its group or its clone is disabled."""
     health: str = ""
     """The kind of its health check: http, https, tcp or command; empty without one."""
+    lost_on: str = ""
+    """The unclean or offline node on which it was last seen, and may still run."""
 
 
 @dataclass(frozen=True)

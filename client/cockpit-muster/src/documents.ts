@@ -93,6 +93,7 @@ export interface ResourceStatus {
   managed: boolean;
   disabled: boolean;
   health: string;
+  lost_on: string;
 }
 
 export interface ReplicaStatus {

@@ -151,7 +151,7 @@ export function Resources({ status }: { status: Status }) {
                     ))}
                   </span>
                 </Td>
-                <Td dataLabel={_("Node")}>{each.node || "–"}</Td>
+                <Td dataLabel={_("Node")}>{each.node || each.lost_on || "–"}</Td>
                 <Td dataLabel={_("Agent")}>{each.agent}</Td>
                 <Td isActionCell>
                   {!group && !each.agent.startsWith("stonith:") && (

@@ -25,6 +25,7 @@ const TERMS: Record<string, string> = {
   Pending: _("Pending"),
   Promoted: _("Promoted"),
   Unpromoted: _("Unpromoted"),
+  "node lost": _("node lost"),
   disabled: _("disabled"),
   unmanaged: _("unmanaged"),
   checked: _("checked"),

@@ -44,8 +44,14 @@ export function statesOf(resource: ResourceStatus): { word: string; mood: Mood }
   const { state, role, disabled, managed } = resource;
   const moods: Record<string, Mood> = { Started: "good", Failed: "bad" };
   const odd = [disabled && "disabled", managed === false && "unmanaged"].filter((word) => !!word);
+  const main: { word: string; mood: Mood }[] = resource.lost_on
+    ? [
+        { word: state === "Failed" ? state : "unknown", mood: "bad" },
+        { word: "node lost", mood: "bad" },
+      ]
+    : [{ word: (state === "Started" && role) || state || "–", mood: moods[state] ?? "odd" }];
   return [
-    { word: (state === "Started" && role) || state || "–", mood: moods[state] ?? "odd" },
+    ...main,
     ...odd.map((word) => ({ word: word as string, mood: "odd" as const })),
     ...(resource.health ? [{ word: "checked", mood: "plain" as const }] : []),
   ];

@@ -88,15 +88,24 @@ test("a complaint of the command line has its parts", () => {
 test("a resource shows its role, and who keeps it from Pacemaker", () => {
   const one = { id: "db", agent: "", group: "", state: "Started", node: "", role: "Promoted" };
   const words = (managed: boolean, disabled: boolean, health = "") =>
-    statesOf({ ...one, managed, disabled, health }).map((state) => state.word);
+    statesOf({ ...one, managed, disabled, health, lost_on: "" }).map((state) => state.word);
   assert.deepEqual(words(true, false, "http"), ["Promoted", "checked"]);
   assert.deepEqual(words(true, false), ["Promoted"]);
   assert.deepEqual(words(false, true), ["Promoted", "disabled", "unmanaged"]);
 });
 
+test("a resource on a lost node is not shown as running", () => {
+  const rest = { id: "db", agent: "", group: "", managed: true, disabled: false, health: "" };
+  const lost = { ...rest, state: "Pending", node: "", role: "Unknown", lost_on: "db1" };
+  assert.deepEqual(statesOf(lost), [
+    { word: "unknown", mood: "bad" },
+    { word: "node lost", mood: "bad" },
+  ]);
+});
+
 test("resources stay in the order of their groups", () => {
   const rest = { agent: "", state: "", node: "", role: "", managed: true, disabled: false };
-  const resource = (id: string, group: string) => ({ id, group, health: "", ...rest });
+  const resource = (id: string, group: string) => ({ id, group, health: "", lost_on: "", ...rest });
   const found = grouped([resource("a", ""), resource("b", "g"), resource("c", "g")]);
   assert.deepEqual(
     found.map(([group, all]) => [group, all.map((each) => each.id)]),

@@ -368,12 +368,13 @@ def _resources(document: Document, screen: Screen, folded: bool) -> None:
     def cells(key: str) -> list[Cell]:
         return [(text(each, key) or "-", "") for each in shown]
 
+    nodes = [(text(each, "node") or text(each, "lost_on") or "-", "") for each in shown]
     columns = [
         Column("ID", cells("id")),
         Column("AGENT", cells("agent"), brief=lambda agent: agent.rpartition(":")[2], drop=2),
         Column("GROUP", cells("group"), drop=1),
         Column("STATE", [_resource_state(each) for each in shown]),
-        Column("NODE", cells("node"), brief=host),
+        Column("NODE", nodes, brief=host),
     ]
     if any(text(each, "health") for each in shown):
         columns.append(Column("CHECK", cells("health")))
@@ -395,9 +396,11 @@ def _resource_state(resource: Document) -> Cell:
     """Return a resource's state, with its role in a promotable clone, and who holds it."""
     state, role = text(resource, "state") or "-", text(resource, "role")
     words = [role if state == "Started" and role else state]
+    if text(resource, "lost_on"):
+        words = [state if state == "Failed" else "Unknown", "node lost"]
     words += ["disabled"] if flag(resource, "disabled") else []
     words += ["unmanaged"] if resource.get("managed") is False else []
-    paint = {"Started": GOOD, "Failed": BAD}.get(state, ODD)
+    paint = {"Started": GOOD, "Failed": BAD}.get(state, BAD if text(resource, "lost_on") else ODD)
     return ", ".join(words), ODD if len(words) > 1 and paint == GOOD else paint
 
 

@@ -7,6 +7,7 @@ from muster_common.messages.cloud.fallback import NODE_ASSUMED
 from muster_common.messages.cluster import health, retries
 from muster_common.messages.cluster import running as messages
 from muster_common.messages.cluster.address_moves import UNREACHABLE_MOVED
+from muster_common.messages.cluster.fence_waits import FENCE_CANCELLED
 from muster_common.messages.cluster.recovery import SERVICE_RESUMED
 from muster_common.messages.message import Problem
 from muster_common.messages.stores.disk_space import DISK_FENCED
@@ -14,6 +15,7 @@ from muster_common.model.cluster import ClusterState, PastFence
 from muster_common.model.reports.supervision import Fault, Remedy, Repair
 from muster_common.model.reports.unit_reports import describe_kill
 from muster_common.pacemaker import cluster_state
+from muster_common.pacemaker.fence_history import CONTROLLER
 from muster_spec.tables import resource_ids
 from musterd.events import outages
 from musterd.events.repairs import Repaired
@@ -21,6 +23,7 @@ from musterd.state import fence_causes, queries
 from musterd.state.node_state import Moving, NodeState
 
 _OLD = 120.0  # seconds after which a fence is too old to report
+_WITNESSED = 15.0  # seconds from a fence's end in which the view shows why it has ended
 
 
 @dataclass(frozen=True)
@@ -48,6 +51,7 @@ def derive_events(before: NodeState, after: NodeState, wall: float) -> Iterator[
                 moved.add(address)
             yield event
     yield from _of_nodes(before, after, wall)
+    yield from _cancelled_fences(before, after, wall)
     yield from derive_causes(before, after)
     for address, outage in after.outages.items():
         if not outage.target or outage == before.outages.get(address):
@@ -203,6 +207,15 @@ def _of_nodes(before: NodeState, after: NodeState, wall: float) -> Iterator[Clus
             )
     for node in sorted(before.lost & after.cluster.usable):
         yield ClusterEvent("recovered", messages.NODE_RECOVERED(node=node), {"node": node})
+
+
+def _cancelled_fences(before: NodeState, after: NodeState, wall: float) -> Iterator[ClusterEvent]:
+    """Yield the cluster's fences that have just ended as failed, and are no longer needed."""
+    for node, fence in after.past_failures.items():
+        is_new = before.past_failures.get(node) != fence
+        if is_new and fence.by == CONTROLLER and wall - cluster_state.completed(fence) < _WITNESSED:
+            fields = {"node": node, "completed": fence.at}
+            yield ClusterEvent("fence-cancelled", FENCE_CANCELLED(node=node), fields)
 
 
 def _moved(

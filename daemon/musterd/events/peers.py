@@ -1,10 +1,10 @@
 """Events from peers and from the running cluster."""
 
-from collections.abc import Set
+from collections.abc import Mapping, Set
 from dataclasses import dataclass, replace
 from typing import TypeVar
 
-from muster_common.model.cluster import ClusterState
+from muster_common.model.cluster import ClusterState, PastFence
 from muster_common.model.reports.readiness import Lack
 from muster_common.model.reports.supervision import Supervision
 from musterd.events import outages
@@ -146,6 +146,7 @@ class ClusterSeen(Event):
             ),
             quorate_since=self._quorate_since(state),
             lost=self._lost(state),
+            past_failures=self._past_failures(state),
         )
         after = unrecorded_starts.restore(state, after)
         floating_ips = {}
@@ -176,6 +177,13 @@ class ClusterSeen(Event):
         deserted = known.is_deserted or known.runs_on not in self.cluster.usable
         since = after.now if known.down_since is None else known.down_since
         return replace(known, down_since=since, is_deserted=deserted)
+
+    def _past_failures(self, state: NodeState) -> Mapping[str, PastFence]:
+        if self.cluster is None:
+            return state.past_failures
+        failed, unclean = self.cluster.failed_fences, self.cluster.unclean
+        kept = {name: one for name, one in state.past_failures.items() if name in unclean}
+        return kept | {name: one for name, one in failed.items() if name not in unclean}
 
     def _lost(self, state: NodeState) -> frozenset[str]:
         if self.cluster is None:

@@ -30,7 +30,7 @@ from muster_common.model.cloud import (
     Volume,
     VolumeSnapshot,
 )
-from muster_common.model.cluster import Candidates, ClusterState, Phase, Read
+from muster_common.model.cluster import Candidates, ClusterState, PastFence, Phase, Read
 from muster_common.model.repair import RepairResult
 from muster_common.model.reports.supervision import Supervision
 from muster_common.model.scaling_group import ScalingGroup
@@ -445,6 +445,8 @@ class NodeState:
     recheck_refused: bool = False  # EC2 has denied it since
     # terminated instance -> when this node told Pacemaker that it is off (monotonic)
     confirmed: Mapping[str, float] = field(default_factory=dict)
+    # node -> its last failed fence, if the node has been clean since then
+    past_failures: Mapping[str, PastFence] = field(default_factory=dict)
     fence_ended: float | None = None  # when Pacemaker last knew a lost node to be off (monotonic)
     moving_since: float | None = None  # when a resource was last seen to stop running (monotonic)
     repair: RepairResult = field(default_factory=RepairResult)  # root's latest result

@@ -89,6 +89,12 @@ def floating_node(state: NodeState, address: str) -> str:
     return found[0] if found else ""
 
 
+def observed_node(state: NodeState, address: str) -> str:
+    """Return `floating_node` as status shows it: "" if that node is lost."""
+    node = floating_node(state, address)
+    return "" if state.cluster is not None and node in state.cluster.unobserved else node
+
+
 def started_on(state: NodeState, address: str) -> str:
     """Return the node that has an address or a name from Pacemaker, "" while it starts or stops."""
     wanted = resource_ids.address_ids(spec_of(state)).get(address, "")

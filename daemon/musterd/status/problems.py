@@ -8,6 +8,7 @@ from muster_common.messages import phases
 from muster_common.messages.cloud.aws import SECRET_FIRST
 from muster_common.messages.cloud.dns_names import NAME_SETTLES, NAME_VIEWS_DIFFER
 from muster_common.messages.cloud.fallback import FENCE_ASSUMED, MEMBER_CANNOT_COMMIT, RESET_ASSUMED
+from muster_common.messages.cluster.fence_waits import PROMOTION_WAITS
 from muster_common.messages.cluster.health import (
     MEMBER_REPORTS,
     MEMBERS_TOO_FEW,
@@ -66,6 +67,7 @@ from musterd.status.subjects import (
     local_data,
     membership_findings,
     packages,
+    pending_fences,
     recovery,
     replicas,
     scaling,
@@ -219,6 +221,7 @@ def _of_cluster(state: NodeState, wall: float) -> Iterator[Problem]:
         elif state.cluster is None:
             yield REMOTE_UNCONNECTED()
         if state.cluster is not None:
+            yield from service.describe_lost(state.cluster)
             yield from _members(state, state.cluster)
             yield from _resources(state, state.cluster)
         yield from _unproven(state)
@@ -260,7 +263,7 @@ def _members(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
     for node in cluster_peers.everybody(state):
         if node.name not in cluster.usable:
             yield absence(state, node)
-    yield from membership_findings.fences(state, cluster)
+    yield from pending_fences.findings(state, cluster)
     yield from membership_findings.strangers(state, cluster)
     yield from fallback.findings(state, cluster)
     yield from cluster.hindered
@@ -343,7 +346,10 @@ def _resources(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
     yield from recovery.find_missing(cluster, [each for each in others if each not in known])
     needs = relations.needs(state.settings.spec)
     down = bootstrap.not_running(cluster, needs)
+    unknown = {one.id for one in service.find_lost(cluster)}  # already reported
     for name, states in down.items():
+        if name in unknown:
+            continue
         shown = ", ".join(dict.fromkeys(states))
         stopped = phases.RESOURCE_NOT_RUNNING(resource=name, state=shown)
         waiting = recovery.explain_wait(stopped, cluster, needs)
@@ -355,7 +361,7 @@ def _resources(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
     yield from _unpromoted(cluster, known - down.keys() - replicas.awaiting_restore(state))
     idle = {one.id for one in cluster.resources if one.state is ResourceState.STOPPED}
     # Pacemaker shows these as started until their node is fenced.
-    lost = {one.id for one in cluster.resources if one.node in cluster.unclean}
+    lost = {one.id for one in cluster.resources if one.node in cluster.unobserved}
     yield from _misplaced(state, known - idle - lost - down.keys())
 
 
@@ -414,7 +420,9 @@ def _unpromoted(cluster: ClusterState, running: Set[str]) -> Iterator[Problem]:
             roles.setdefault(one.id, set()).add(one.role)
     for name, found in roles.items():
         if not found & {"Promoted", "Promoting", "Demoting"}:
-            yield RESOURCE_NOT_PROMOTED(resource=name)
+            problem = RESOURCE_NOT_PROMOTED(resource=name)
+            waits = PROMOTION_WAITS(nodes=", ".join(sorted(cluster.unclean)))
+            yield replace(problem, why=waits.what, fix=waits.fix) if cluster.unclean else problem
 
 
 def _unproven(state: NodeState) -> Iterator[Problem]:

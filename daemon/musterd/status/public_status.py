@@ -1,5 +1,7 @@
 """The state of this node as the public status shows it."""
 
+from dataclasses import replace
+
 from muster_api.models import (
     ActivityStatus,
     CheckStatus,
@@ -15,6 +17,7 @@ from muster_api.models import (
     Status,
     ZoneVerdict,
 )
+from muster_common.model.placement import ResourceState
 from muster_common.safety.activity import Kind
 from muster_spec import host_loss
 from muster_spec.shapes import adapter
@@ -119,7 +122,8 @@ def _cluster(state: NodeState) -> ClusterStatus:
 
 def _resources(state: NodeState) -> tuple[ResourceStatus, ...]:
     checks = state.facts.health_checks if state.facts is not None else {}
-    return tuple(
+    unobserved = state.cluster.unobserved if state.cluster is not None else ()
+    listed = (
         ResourceStatus(
             *(one.id, one.agent, one.group, one.state, one.node),
             role=one.role,
@@ -129,6 +133,13 @@ def _resources(state: NodeState) -> tuple[ResourceStatus, ...]:
         )
         for one in (state.cluster.resources if state.cluster is not None else ())
     )
+    return tuple(_as_unknown(one) if one.node in unobserved else one for one in listed)
+
+
+def _as_unknown(resource: ResourceStatus) -> ResourceStatus:
+    """Pacemaker keeps the last state of a lost node's resource, since it may still run."""
+    state = resource.state if resource.state == ResourceState.FAILED else ResourceState.PENDING
+    return replace(resource, state=state, role="Unknown", node="", lost_on=resource.node)
 
 
 def _activities(state: NodeState) -> tuple[ActivityStatus, ...]:

@@ -221,6 +221,12 @@ FENCE_FAILING = Message(
     "{reason}",
     f"remove the cause, which `muster doctor` may explain: the fence is retried. Or {_CONFIRM}",
 )
+FENCE_LASTS = Message(
+    "fence-lasts",
+    "the fence of {member} may need a confirmation",
+    fix=f"If the fence lasts for minutes, {_CONFIRM}",
+    severity=Severity.OK,
+)
 FENCE_ERROR_LOGGED = Message(
     "fence-error-logged", "the fence agent's error is in `journalctl -u pacemaker` on the members"
 )
@@ -233,6 +239,12 @@ FENCE_PENDING = Message(
 
 # --- the service ---
 
+SERVICE_UNKNOWN = Message(
+    "service-state-unknown",
+    "the {service} on {node} is down, or its state is unknown",
+    "Pacemaker last saw {resources} there, and no other node takes over before the fence",
+    "follow the advice about {node}, and start nothing by hand: it may still run there",
+)
 ADDRESS_UNREACHABLE = Message(
     "address-unreachable",
     "{address} is unreachable, although Pacemaker runs it on {node}",

@@ -14,7 +14,7 @@ def addresses(state: NodeState) -> tuple[AddressStatus, ...]:
     found = []
     for address in state.settings.spec.floating_ips:
         text, known = str(address.private_ip), provisioned.floating_ip(state, address)
-        pacemaker = queries.floating_node(state, text)
+        pacemaker = queries.observed_node(state, text)
         views = {"pacemaker": pacemaker, "kernel": _kernel_view(state, text, here=known.here)}
         if known.holder is not None:
             views["ec2"] = names.get(known.holder, known.holder)
@@ -43,7 +43,7 @@ def names(state: NodeState) -> tuple[NameStatus, ...]:
     """Return each DNS name with the node that it points to, according to each source."""
     found = []
     for name, known in state.dns_names.items():
-        pacemaker = queries.floating_node(state, name)
+        pacemaker = queries.observed_node(state, name)
         views = {"pacemaker": pacemaker, "resolver": queries.where_it_leads(state, known.resolved)}
         if known.record is not None:
             views["route53"] = queries.where_it_leads(state, known.record)

@@ -18,7 +18,7 @@ def statuses(state: NodeState) -> tuple[BalancerStatus, ...]:
 
 
 def _status(state: NodeState, view: BalancerView) -> BalancerStatus:
-    holder = queries.floating_node(state, view.address.label)
+    holder = queries.observed_node(state, view.address.label)
     views, targets = {"pacemaker": holder}, {}
     if balancers.is_known(state, view):
         views["balancer"] = ", ".join(_healthy(state, view))

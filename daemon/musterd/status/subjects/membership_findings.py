@@ -1,4 +1,4 @@
-"""Findings on a cluster that lacks members, cannot take a new one, or waits for a fence."""
+"""Findings on a cluster that lacks members, cannot take a new one, or has unknown ones."""
 
 from collections.abc import Iterator
 
@@ -14,23 +14,6 @@ from musterd.state.node_state import NodeState
 
 JOINS_WITHIN = 300.0  # seconds from an instance's start: its boot, and the joins before its own
 NAMED = 3  # instances that cannot join; the tag may be on thousands
-_ENDING = {InstanceState.STOPPING, InstanceState.SHUTTING_DOWN}
-
-
-def fences(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
-    """Yield the reason why each unclean node's fence is pending."""
-    states = {one.instance_id: one.state for one in state.candidates.known}
-    for node in cluster_peers.everybody(state):
-        name, instance = node.name, node.instance_id
-        if name in cluster.usable & cluster.being_fenced:
-            yield health.FENCE_PENDING(member=name)
-        elif name not in cluster.unclean:
-            continue
-        elif states.get(instance) in _ENDING:
-            yield health.FENCE_AWAITS_EC2(member=name, instance=instance, state=states[instance])
-        elif name in cluster.fence_failures:
-            reason = cluster.fence_failures[name] or health.FENCE_ERROR_LOGGED().what
-            yield health.FENCE_FAILING(member=name, instance=instance, reason=reason)
 
 
 def strangers(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:

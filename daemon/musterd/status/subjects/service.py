@@ -3,13 +3,16 @@
 from collections.abc import Iterator
 
 from muster_common.messages.cluster import health
-from muster_common.messages.message import Problem
+from muster_common.messages.message import Problem, abbreviate
 from muster_common.model.cluster import ClusterState
-from muster_common.model.placement import ResourceState
+from muster_common.model.placement import ClusterResource, ResourceState
+from muster_common.postgresql.options import AGENT as DATABASE
 from muster_spec.tables import resource_ids
 from musterd.state import queries
 from musterd.state.node_state import FloatingIp, NodeState
 from musterd.status.subjects import address_moves, balancers
+
+_PROMOTED = frozenset({"Promoted", "Promoting", "Demoting"})
 
 
 def findings(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
@@ -29,9 +32,36 @@ def findings(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
     if state.supervision is not None:
         yield from address_moves.findings(state.supervision.addresses)
     for address, known in state.floating_ips.items():
-        if seen_by := _missed_by(state, address, known):
-            node = queries.floating_node(state, address)
+        node = queries.floating_node(state, address)
+        if node not in cluster.unobserved and (seen_by := _missed_by(state, address, known)):
             yield health.ADDRESS_UNREACHABLE(address=address, node=node, seen_by=seen_by)
+
+
+def find_lost(cluster: ClusterState) -> list[ClusterResource]:
+    """Return the enabled resources on unclean nodes whose work no other instance does."""
+    unclean = cluster.unclean
+    working = {
+        (one.id, is_promoted)
+        for one in cluster.resources
+        if one.state is ResourceState.STARTED and one.node not in cluster.unobserved
+        for is_promoted in (False, one.role == "Promoted")
+    }
+    return [
+        one
+        for one in cluster.resources
+        if one.node in unclean and not one.disabled and not one.agent.startswith("stonith:")
+        if (one.id, one.role in _PROMOTED) not in working
+    ]
+
+
+def describe_lost(cluster: ClusterState) -> Iterator[Problem]:
+    """Yield the outage of each unclean node's service."""
+    lost = find_lost(cluster)
+    for node in dict.fromkeys(one.node for one in lost):
+        there = [one for one in lost if one.node == node]
+        service = "database" if any(one.agent == DATABASE for one in there) else "service"
+        names = abbreviate([one.id for one in there])
+        yield health.SERVICE_UNKNOWN(service=service, node=node, resources=names)
 
 
 def _unmanaged(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:

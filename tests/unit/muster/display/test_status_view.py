@@ -64,6 +64,14 @@ def test_a_node_on_standby_and_a_disabled_resource_are_shown_as_such() -> None:
         assert words in drawn
 
 
+def test_resource_on_a_lost_node_has_no_role():
+    status = formed()
+    lost = replace(status.resources[0], state="Pending", role="Unknown", node="", lost_on="db2")
+    document = pictures.wire(replace(status, resources=(lost,)))
+    drawn = status_view.status(document, Screen(NOW, width=120))
+    assert drawn[drawn.index("Resources") + 2].split()[-4:] == ["Unknown,", "node", "lost", "db2"]
+
+
 def test_planned_work_is_shown():
     drill = ActivityStatus("drill", "db2", "a drill is running on db2")
     document = pictures.wire(replace(formed(), activities=(drill,)))

@@ -11,7 +11,8 @@ from muster.history.text import sentence
 from muster_common.messages.cluster.fence_causes import FAILURE_FENCES, FENCED_AFTER_FAILURE
 from muster_common.messages.cluster.running import NODE_FENCED_UNSEEN, WORK_DONE
 from muster_common.model.cluster import FatalFailure, PastFence
-from muster_common.pacemaker.cluster_state import CONTROLLER, FENCER
+from muster_common.pacemaker.cluster_state import FENCER
+from muster_common.pacemaker.fence_history import CONTROLLER
 from muster_spec.protocol.fence_cause import FenceCause
 from musterd.interfaces.peer_protocol import hello_body, read_hello
 from musterd.state import fence_causes, restart_pause
