@@ -30,6 +30,7 @@ const KINDS: Record<string, Mood> = {
   failover: "odd",
   fenced: "odd",
   lost: "bad",
+  "fence-cancelled": "plain",
   "fence-cause": "odd",
   "fence-failed": "bad",
   moved: "good",

@@ -10,7 +10,7 @@ from muster_common.pacemaker.crm_mon import parse_timestamp
 
 # The kinds of events that are read.
 KINDS = (
-    *("lost", "fenced", "fence-cause", "failover", "recovered", "outage"),
+    *("lost", "fenced", "fence-cause", "fence-cancelled", "failover", "recovered", "outage"),
     *("moved", "resumed", "promoted", "work", "work-refused", "repair"),
 )
 REPAIR, FRESH, RESTART = "repair", "fresh", "restart"
@@ -88,6 +88,7 @@ class Incident:
             For planned work, why it was refused.
         assumed: the fence was a watchdog's reset, which nobody has seen.
         commits_only: the fence ended once the node could commit nothing, before it was off.
+        cancelled: a fence had begun, and ended when it was no longer needed.
     """
 
     at: float
@@ -101,6 +102,7 @@ class Incident:
     detail: str = ""
     assumed: bool = False
     commits_only: bool = False
+    cancelled: bool = False
 
     @property
     def end(self) -> float:
@@ -130,7 +132,7 @@ def incidents(events: Iterable[Event], fences: Sequence[Fence] = ()) -> list[Inc
     found = _Collector()
     for event in events:
         found.add(event)
-    for fence in fences:
+    for fence in found.without_cancelled(fences):
         found.compare(fence)
     found.explain_fences()
     return sorted(found.all, key=lambda one: one.at)
@@ -145,6 +147,7 @@ class _Collector:
         self._fences: set[tuple[str, str]] = set()  # node and time, as the events have them
         self._ends: dict[tuple[str, str], float] = {}  # node and requester -> its last fence
         self._causes: list[Document] = []  # the fields of the events `fence-cause`
+        self._cancelled: list[tuple[str, float]] = []  # node, and the end of such a fence
         self._pending: dict[str, Incident] = {}  # address -> its move, until its service runs
 
     def add(self, event: Event) -> None:
@@ -153,8 +156,8 @@ class _Collector:
         match event.kind:
             case "lost":
                 self._see_lost(node, event)
-            case "fenced":
-                self._fence(node, event)
+            case "fenced" | "fence-cause" | "fence-cancelled":
+                self._add_fence_event(node, event)
             case "recovered" if node in self._losses:
                 loss = self._losses[node]
                 loss.back = event.at - loss.at if loss.back is None else loss.back
@@ -173,8 +176,38 @@ class _Collector:
                 self._end_outage(event)
             case "resumed":
                 self._resume(event)
+
+    def _add_fence_event(self, node: str, event: Event) -> None:
+        match event.kind:
+            case "fenced":
+                self._fence(node, event)
             case "fence-cause":
                 self._causes.append(event.fields)
+            case "fence-cancelled":
+                self._cancel(node, event)
+
+    def _cancel(self, node: str, event: Event) -> None:
+        """Note a cancelled fence. Its target has not seen its own loss."""
+        ended = parse_timestamp(text(event.fields, "completed"))
+        if any(name == node and abs(at - ended) <= _RESTAMPED for name, at in self._cancelled):
+            return
+        self._cancelled.append((node, ended))
+        loss = self._losses.get(node)
+        is_over = loss is not None and (loss.back is not None or loss.fenced is not None)
+        if loss is None or (is_over and loss.end < event.at - SAME):
+            loss = Incident(event.at, LOST, node)
+            self.all.append(loss)
+        loss.cancelled = True
+
+    def without_cancelled(self, fences: Sequence[Fence]) -> list[Fence]:
+        """Return Pacemaker's fences without the cancelled ones, which it records as failed."""
+        left = list(fences)
+        for node, at in self._cancelled:
+            failed = (one for one in left if one.node == node and not one.succeeded)
+            near = [(abs(one.at - at), left.index(one)) for one in failed]
+            if near and min(near)[0] <= _RESTAMPED:
+                del left[min(near)[1]]
+        return left
 
     def _work(self, event: Event) -> None:
         """Add a request, or mark the latest one of its kind as refused."""

@@ -13,7 +13,7 @@ from muster.history import fresh_starts
 from muster.history.incidents import KINDS, Event, Fence, Incident, incidents
 from muster_api.json_fields import Document, number, part, text
 from muster_api.transport import Transport
-from muster_common.pacemaker import crm_mon, fallback
+from muster_common.pacemaker import crm_mon, fallback, fence_history
 from muster_common.redaction import redact
 
 LATEST = 1e11  # seconds since 1970: the year 5138
@@ -93,6 +93,8 @@ def of_documents(documents: Iterable[Document]) -> list[Event]:
 def of_pacemaker() -> list[Fence]:
     """Return the completed fence operations. Raises ClientError."""
     status = query_status()
+    # An attempt that fails after the node is known to be off is no incident.
+    moot = {each for each in fence_history.find_overtaken(status) if each.status == "failed"}
     return [
         Fence(
             node=each.target,
@@ -106,5 +108,6 @@ def of_pacemaker() -> list[Fence]:
             commits_only=fallback.is_commits_only(status, each),
         )
         for each in crm_mon.fence_events(status)
-        if each.status in {"success", "failed"} and (at := crm_mon.parse_timestamp(each.completed))
+        if each.status in {"success", "failed"} and each not in moot
+        if (at := crm_mon.parse_timestamp(each.completed))
     ]

@@ -106,6 +106,8 @@ def sentence(one: Incident) -> str:
     parts = [f"{node} {_why(one)}"]
     if one.fenced and _by_cluster(one) and one.cause != FAILED_ACTION:
         parts.append(f"fenced after {one.fenced:.1f} s")
+    if one.cancelled:
+        parts.append("fence cancelled")
     if one.commits_only:
         parts.append("unable to commit (not yet off)")
     if one.assumed:

@@ -6,13 +6,18 @@ Pacemaker logs the agent's output, and takes no other action on a failed alert.
 import os
 import sys
 import time
+from contextlib import suppress
 from http.client import HTTPException
 
+from muster_common.errors import MusterError
+from muster_common.host.runner import HardenedRunner
+from muster_common.pacemaker import live
 from muster_monitor.alerts import event, senders
 
 _SENDERS = {"webhook": senders.webhook, "sns": senders.sns, "eventbridge": senders.eventbridge}
 _TRIES = 3
 _PAUSE = 2.0  # seconds
+_STATUS = 3.0  # seconds for crm_mon
 
 
 def main() -> int:
@@ -27,6 +32,9 @@ def main() -> int:
     wanted = given.get("kinds", "").replace(",", " ").split()
     if wanted and happened.kind not in wanted:
         return 0
+    if event.is_failed_fence(happened):
+        with suppress(MusterError, OSError):
+            happened = event.explain(happened, live.Tools(HardenedRunner(), _STATUS).status())
     for attempt in range(1, _TRIES + 1):
         try:
             _SENDERS[kind](happened, to)

@@ -5,8 +5,13 @@ Source: "Pacemaker Administration", "Writing an Alert Agent".
 
 import hashlib
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime
+from xml.etree.ElementTree import Element
+
+from muster_common.messages.cluster.fence_waits import FENCE_CANCELLED
+from muster_common.pacemaker import crm_mon
+from muster_common.pacemaker.fence_history import CONTROLLER
 
 _PREFIX = "CRM_alert_"
 _SHOWN = (
@@ -63,6 +68,23 @@ def read(variables: Mapping[str, str]) -> Event:
     # The variables include microseconds and a sequence number.
     unique = hashlib.sha256(ascii((time, sorted(given.items()))).encode()).hexdigest()
     return Event(kind, node, _text(kind, node, details), time, details, unique)
+
+
+def is_failed_fence(event: Event) -> bool:
+    """Return True if a fence that the cluster itself has requested has failed."""
+    what = event.details.get("desc", "")
+    is_own = f" for {CONTROLLER}" in what and not what.startswith("Operation on ")
+    return event.kind == "fencing" and event.details.get("rc", "0") != "0" and is_own
+
+
+def explain(failed: Event, status: Element) -> Event:
+    """Return a failed fence as cancelled, if crm_mon shows that its node needs none any more."""
+    clean = {node.name for node in crm_mon.nodes(status) if not node.unclean}
+    if failed.node not in clean:
+        return failed
+    cancelled = FENCE_CANCELLED(node=failed.node)
+    details = {**failed.details, "code": cancelled.code}
+    return replace(failed, text=cancelled.sentence, details=details)
 
 
 def _text(kind: str, node: str, details: Mapping[str, str]) -> str:

@@ -10,12 +10,16 @@ from pathlib import Path
 from threading import Thread
 from typing import Any
 from urllib.parse import parse_qs
+from xml.etree.ElementTree import fromstring
 
 import pytest
 
 import source_tree
 from muster_common.aws.imds import Metadata
+from muster_common.messages.cluster.fence_waits import FENCE_CANCELLED
+from muster_common.pacemaker import live
 from muster_monitor.alerts import event, senders
+from muster_monitor.alerts.__main__ import main
 
 FENCED = {
     "CRM_alert_kind": "fencing",
@@ -112,6 +116,31 @@ def test_only_the_wanted_kinds_are_sent(receiver: Receiver, tmp_path: Path) -> N
     assert receiver.got == []
     assert called("webhook", {**given, "kinds": "node,fencing"}, tmp_path).returncode == 0
     assert len(receiver.got) == 1
+
+
+@pytest.mark.parametrize(
+    ("request_", "unclean", "is_cancelled"),
+    [
+        ("reboot of db2 by db1 for pacemaker-controld.7@db1", "false", True),
+        ("reboot of db2 by db1 for pacemaker-controld.7@db1", "true", False),
+        ("reboot of db2 by db1 for stonith_admin.7@db1", "false", False),
+        ("on of db2 by db1 for pacemaker-controld.7@db1", "false", False),
+    ],
+)
+def test_failed_fence_that_is_not_needed_is_sent_as_cancelled(
+    receiver, monkeypatch, request_, unclean, is_cancelled
+):
+    told = f"Operation {request_}: error (ref=1)"
+    given = {"CRM_alert_desc": told, "CRM_alert_rc": "-201", "CRM_alert_recipient": receiver.url}
+    for name, value in (FENCED | given).items():
+        monkeypatch.setenv(name, value)
+    status = fromstring(f'<r><nodes><node name="db2" unclean="{unclean}"/></nodes></r>')
+    monkeypatch.setattr(live.Tools, "status", lambda _: status)
+    monkeypatch.setattr(sys, "argv", ["muster-alert-webhook"])
+    assert main() == 0
+    sent = json.loads(receiver.got[0][2])
+    assert sent["text"] == (FENCE_CANCELLED(node="db2").sentence if is_cancelled else told)
+    assert (sent["desc"], sent["rc"]) == (told, "-201")
 
 
 @pytest.fixture
