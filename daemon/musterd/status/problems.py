@@ -347,14 +347,16 @@ def _resources(state: NodeState, cluster: ClusterState) -> Iterator[Problem]:
     needs = relations.needs(state.settings.spec)
     down = bootstrap.not_running(cluster, needs)
     unknown = {one.id for one in service.find_lost(cluster)}  # already reported
+    held = recovery.list_held(state.settings.spec, cluster)
+    yield from recovery.describe_holds(cluster, held)
     for name, states in down.items():
-        if name in unknown:
+        if name in unknown or name in held:
             continue
         shown = ", ".join(dict.fromkeys(states))
         stopped = phases.RESOURCE_NOT_RUNNING(resource=name, state=shown)
         waiting = recovery.explain_wait(stopped, cluster, needs)
         yield waiting or failed_actions.with_retry(stopped, cluster)
-    yield from service.findings(state, cluster)
+    yield from service.findings(state, replace(cluster, blocked=cluster.blocked - {*held}))
     yield from units.findings(cluster)
     yield from successors.findings(cluster)
     yield from _held(cluster)
