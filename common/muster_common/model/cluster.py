@@ -143,6 +143,8 @@ class ClusterState:
     fenced_by_command: frozenset[str] = frozenset()  # clean nodes that have asked for their fence
     # node -> when it was last fenced to be rebooted (seconds since 1970)
     fenced: Mapping[str, float] = field(default_factory=dict)
+    # node -> when the cluster's latest attempt to reboot it has failed; EC2 may still stop it
+    failed_reboots: Mapping[str, float] = field(default_factory=dict)
     # node -> when it was last fenced with `off` on request, or confirmed to be off
     fenced_off: Mapping[str, float] = field(default_factory=dict)
     # lost node -> the current time (same unit), if nobody will complete or repeat its fence
@@ -177,6 +179,7 @@ class ClusterState:
     kills: tuple[Report, ...] = ()  # of units on online nodes
     acknowledged: float = 0.0  # the latest `ACKNOWLEDGED`
     marks: tuple[WorkMark, ...] = ()  # of online nodes, expired ones too
+    stopping: Mapping[str, str] = field(default_factory=dict)  # online member -> EC2's state
 
     @property
     def standby(self) -> frozenset[str]:

@@ -1,10 +1,11 @@
 """Derives from crm_mon's output the state that musterd and the helper act on."""
 
 import html
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from xml.etree.ElementTree import Element
 
+from muster_common.messages.cloud import pending_stop
 from muster_common.messages.cloud.aws import NODE_DRAINED, NODE_TO_DRAIN
 from muster_common.messages.cluster.running import (
     ALL_STOPPED,
@@ -27,7 +28,7 @@ from muster_common.model.cluster import (
     PastFence,
     Start,
 )
-from muster_common.model.placement import INFINITY, NodeCondition
+from muster_common.model.placement import INFINITY, Ban, NodeCondition
 from muster_common.model.reboot_mark import RebootMark, Stage
 from muster_common.model.reports import local_data, retries, unit_reports
 from muster_common.model.scaling_group import Takeover
@@ -52,6 +53,7 @@ from muster_common.pacemaker.attributes import (
     REFUSALS,
     RETRIES,
     ROLE_ACCESS,
+    STOP_PENDING,
     STRANDED,
     TAKEOVER,
     UNARMED,
@@ -108,6 +110,7 @@ def read_nodes(root: Element) -> ClusterState | None:
             if value in set(Takeover)
         },
         marks=tuple(filter(None, marks)),
+        stopping=_read_pending_stops(root),
     )
 
 
@@ -134,11 +137,7 @@ def read(root: Element) -> ClusterState | None:
         placement=placement,
         banned=tuple((ban.resource, ban.node) for ban in total),
         unreachable=frozenset((b.resource, b.node) for b in total if b.id.startswith(BAN_PREFIX)),
-        moves=tuple(
-            MOVE_BANS(resource=ban.resource, node=ban.node, constraint=ban.id)
-            for ban in placement.bans
-            if ban.id.startswith("cli-ban-")
-        ),
+        moves=tuple(_moves(placement.bans)),
         spec_offer=next((words[1] for words in offers if len(words) > 1), ""),
         specs=attribute_values(root, HELD),
         missed_spec=frozenset(attribute_values(root, MISSED)),
@@ -153,6 +152,7 @@ def read(root: Element) -> ClusterState | None:
         ),
         retries=dict(_retries(root, failures)),
         fenced=_rebooted(decisive),
+        failed_reboots=_failed_reboots(decisive),
         fenced_off=_fenced_off(events),
         abandoned=_abandoned(root, decisive),
         fence_failures=_fence_failures(root, decisive),
@@ -161,11 +161,7 @@ def read(root: Element) -> ClusterState | None:
         blocked=frozenset(each.id for each in resources if each.blocked),
         starts=dict(_starts(resources, last_actions)),
         last_actions=last_actions,
-        left_running={
-            node.name: node.resources_running
-            for node in crm_mon.members(root)
-            if node.condition is NodeCondition.OFFLINE and node.resources_running
-        },
+        left_running=_left_running(root),
         fail_counts=tuple(_fail_count(each) for each in histories if each.fail_count),
         armed=frozenset(attribute_values(root, ARMED)),
         unarmed=attribute_values(root, UNARMED),
@@ -188,6 +184,20 @@ def read(root: Element) -> ClusterState | None:
 def completed(fence: PastFence) -> float:
     """Return the end of a fence in seconds since 1970; 0 if it cannot be read."""
     return parse_timestamp(fence.at)
+
+
+def _moves(bans: Iterable[Ban]) -> Iterator[Problem]:
+    for ban in bans:
+        if ban.id.startswith("cli-ban-"):
+            yield MOVE_BANS(resource=ban.resource, node=ban.node, constraint=ban.id)
+
+
+def _left_running(root: Element) -> dict[str, int]:
+    return {
+        node.name: node.resources_running
+        for node in crm_mon.members(root)
+        if node.condition is NodeCondition.OFFLINE and node.resources_running
+    }
 
 
 def _retries(root: Element, failures: list[FailedAction]) -> Iterator[tuple[str, retries.Retry]]:
@@ -304,6 +314,17 @@ def _rebooted(events: list[FenceEvent]) -> dict[str, float]:
     return {name: at for name, (at, action) in latest.items() if at and action == "reboot"}
 
 
+def _failed_reboots(events: list[FenceEvent]) -> dict[str, float]:
+    """Return node name -> end of its latest fence, if the cluster's reboot has failed in it."""
+    failures = fence_history.find_last_failures(events)
+    reboots = {(e.target, e.completed) for e in events if e.action == "reboot"}
+    return {
+        name: completed(fence)
+        for name, fence in failures.items()
+        if fence.by in CLUSTER_CLIENTS and (name, fence.at) in reboots
+    }
+
+
 def _fenced_off(events: list[FenceEvent]) -> dict[str, float]:
     """Return node name -> end of its latest requested `off` or confirmation (seconds since 1970).
 
@@ -350,6 +371,14 @@ def _all_hindrances(
             yield from _hindrances(
                 node, reboots.get(node.name), has_bad_disk=node.name in bad_disks
             )
+    for name, state in _read_pending_stops(root).items():
+        yield pending_stop.STOP_PENDING(node=name, state=state)
+
+
+def _read_pending_stops(root: Element) -> dict[str, str]:
+    online = {name for name, state in node_states(root).items() if state is NodeCondition.ONLINE}
+    marks = attribute_values(root, STOP_PENDING).items()
+    return {name: value.partition(" ")[0] for name, value in marks if name in online}
 
 
 def _hindrances(node: Node, mark: RebootMark | None, *, has_bad_disk: bool) -> Iterator[Problem]:

@@ -148,9 +148,7 @@ def _start_due(state: NodeState) -> Iterator[tuple[str, float]]:
     for member in fences.to_start(state) if not repairs.is_unasked(state) else ():
         if member in watched:
             continue
-        is_overdue = fences.may_stop_late(state, member) and state.moment.passed(
-            state.fences[member].noticed, fences.RETURN
-        )
+        is_overdue = fences.is_overdue(state, member)
         yield member, patience.OVERDUE_READ.seconds if is_overdue else LOOK_AGAIN
 
 

@@ -6,6 +6,9 @@ happen. Every member knows of the fence from Pacemaker's history, and keeps it o
 would start the instance may be the next to fail. So may the one that fences, as soon as EC2 has
 stopped the instance. If no quorum remains then, nobody fences again, and the cluster would wait for
 the instance indefinitely: the members start it without knowing that the fence was done.
+
+A fence that has failed because its node rejoined counts too. EC2 may still carry out its stop, and
+if that shuts the node down in order, no further fence follows.
 """
 
 from collections.abc import Iterator
@@ -52,7 +55,7 @@ def noted(state: NodeState, before: ClusterState | None) -> NodeState:
         state = evolve(state, fence_ended=state.now)
     if _is_in_transition(cluster) and not _is_in_transition(before):
         state = evolve(state, moving_since=state.now)
-    shown, abandoned = (cluster.fenced, cluster.abandoned) if cluster is not None else ({}, {})
+    shown, abandoned = (_list_shown(cluster), cluster.abandoned) if cluster else ({}, {})
     known_before = before.abandoned if before is not None else {}
     lost = {name for view in (before, cluster) if view is not None for name in view.unclean}
     lost -= _newly_confirmed(state, before)  # the reboot of a lost requester stays pending
@@ -72,6 +75,12 @@ def noted(state: NodeState, before: ClusterState | None) -> NodeState:
             fences[instance_id] = replace(known, returned=True)
     state = evolve(state, fences=fences) if fences != state.fences else state
     return _without_obsolete_troubles(state)
+
+
+def _list_shown(cluster: ClusterState) -> dict[str, float]:
+    """Return node name -> the end of its latest fence whose stop calls for a start."""
+    rejoined = {name: at for name, at in cluster.failed_reboots.items() if name in cluster.usable}
+    return {**cluster.fenced, **rejoined}
 
 
 def _remaining(state: NodeState, before: ClusterState | None) -> Iterator[tuple[str, Fence]]:
@@ -158,7 +167,9 @@ def to_start(state: NodeState) -> Iterator[str]:
 
 def _is_spared_by_root(state: NodeState, instance_id: str) -> bool:
     fence = state.fences.get(instance_id)
-    is_late = fence is not None and fence.stopped_late  # root takes that stop for the owner's
+    failures = state.cluster.failed_reboots.values() if state.cluster is not None else ()
+    # Root takes such a stop for the owner's.
+    is_late = fence is not None and (fence.stopped_late or fence.at in failures)
     return instance_id in (state.repair.retiring if is_late else state.repair.spared)
 
 
@@ -239,6 +250,14 @@ def may_stop_late(state: NodeState, instance_id: str) -> bool:
         return False
     online = state.cluster.online if state.cluster is not None else ()
     return any(one.instance_id == instance_id and one.name not in online for one in state.members)
+
+
+def is_overdue(state: NodeState, instance_id: str) -> bool:
+    """Return True once a fence's stop is so late that it may take hours. The node may be back."""
+    online = state.cluster.online if state.cluster is not None else ()
+    is_back = any(one.instance_id == instance_id and one.name in online for one in state.members)
+    has_waited = state.moment.passed(state.fences[instance_id].noticed, RETURN)
+    return has_waited and (is_back or may_stop_late(state, instance_id))
 
 
 def has_unreadable(state: NodeState) -> bool:

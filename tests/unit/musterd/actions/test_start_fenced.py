@@ -1,13 +1,17 @@
 """The start of a fenced node must not undo a stop on which a forced quorum relies."""
 
 from dataclasses import replace
+from datetime import UTC, datetime
 from types import SimpleNamespace
 from unittest.mock import AsyncMock
+from xml.etree.ElementTree import XML
 
 import pytest
 
+from muster_common import patience
 from muster_common.model.cloud import InstanceState
 from muster_common.model.repair import RepairResult
+from muster_common.pacemaker import cluster_state
 from musterd.actions.fencing import START
 from musterd.engine.durable_record import record_of
 from musterd.events.peers import ClusterSeen
@@ -161,3 +165,51 @@ async def test_restart_of_musterd_does_not_repeat_the_start(survivor):
     assert await survivor.count_starts() == 1
     assert list(fences.to_start(survivor.state)) == [IDS[2]]
     assert record_of(survivor.state).started == (IDS[2],)
+
+
+def after_rejoin(status="failed", action="reboot", client="pacemaker-controld"):
+    """Return the DC after the third member has rejoined, and the view once that has shut down."""
+    history = cluster_state.read(
+        XML(f"""<r><summary/><nodes/><fence_history><fence_event target="{NAMES[2]}"
+        status="{status}" action="{action}" client="{client}.7"
+        completed="{datetime.fromtimestamp(AT, UTC):%Y-%m-%d %H:%M:%SZ}"/></fence_history></r>""")
+    )
+    shown = {"dc": NAMES[0], "fenced": history.fenced, "failed_reboots": history.failed_reboots}
+    return Survivor(replace(cluster(*NAMES[:3]), **shown)), replace(cluster(*NAMES[:2]), **shown)
+
+
+@pytest.mark.parametrize("status", ["failed", "success"])
+async def test_node_returns_after_a_stop_that_shuts_it_down_long_after_its_rejoin(status):
+    survivor, shut_down = after_rejoin(status)
+    survivor.stop(state=InstanceState.STOPPING)
+    for _ in range(10):
+        survivor.wait(60)
+        assert await survivor.count_starts() == 0
+    assert list(START.when_due(survivor.state)) == [(IDS[2], patience.OVERDUE_READ.seconds)]
+    survivor.see(shut_down)
+    survivor.stop()
+    if status == "failed":  # root sees no fence of this boot
+        survivor.state = replace(survivor.state, repair=RepairResult(spared=(IDS[2],)))
+    assert await survivor.count_starts() == 1
+
+
+async def test_owners_stop_stands_if_the_failed_fence_has_left_none_pending():
+    survivor, shut_down = after_rejoin()
+    survivor.stop(state=InstanceState.RUNNING)
+    survivor.wait(fences.ANSWERS_LAG)
+    assert await survivor.count_starts() == 0
+    survivor.see(shut_down)
+    survivor.stop()
+    assert await survivor.count_starts() == 0
+
+
+@pytest.mark.parametrize("fence", [{"action": "off"}, {"client": "stonith_admin"}])
+async def test_no_other_failed_fence_leads_to_a_start(fence):
+    survivor, shut_down = after_rejoin(**fence)
+    survivor.see(shut_down)
+    assert await survivor.count_starts() == 0
+
+
+async def test_node_that_has_not_rejoined_since_its_failed_fence_is_not_started():
+    _, absent = after_rejoin()
+    assert await Survivor(absent).count_starts() == 0
