@@ -1,5 +1,7 @@
 """Termination and fencing checks for a node that is to be removed and may still be running."""
 
+from collections.abc import Iterator
+
 from muster_common.errors import HelperError
 from muster_common.host.runner import require_success
 from muster_common.messages.cluster.membership import (
@@ -13,6 +15,7 @@ from muster_common.messages.cluster.membership import (
 from muster_common.model.placement import NodeCondition
 from muster_common.pacemaker import live
 from muster_common.pacemaker.crm_mon import being_fenced
+from muster_common.safety import fence_holds
 from muster_helper.checks.guards import refuse
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.system import terminated
@@ -32,6 +35,25 @@ def confirm(host: Host, name: str, instance_id: str) -> str:
         FENCE_NOT_CONFIRMED(node=name),
     )
     return f"{name} is confirmed to be off: {instance_id} is terminated in EC2"
+
+
+def release_hold(
+    found: Snapshot, member: Member, state: NodeCondition, instance_id: str, *, asked: bool
+) -> Iterator[str]:
+    """Release a member's fence hold, or refuse: after the removal nobody would know its instance.
+
+    The arguments are those of `unless_terminated`.
+
+    Raises:
+        HelperError: it has a hold, and is not terminated.
+    """
+    if (hold := fence_holds.read(found.cib).get(member.name)) is None:
+        return
+    if state not in {NodeCondition.OFFLINE, NodeCondition.UNCLEAN}:  # its rejoin will release it
+        raise HelperError(FENCE_UNDER_WAY(node=member.name), refused=False)
+    unless_terminated(found.host, member, state, instance_id, asked=asked)
+    live.Tools(found.host.run, _MON_TIMEOUT).run(fence_holds.release(hold))
+    yield f"the resources of {member.name} may start elsewhere: {member.instance_id} is terminated"
 
 
 def unless_being_fenced(found: Snapshot, name: str) -> None:

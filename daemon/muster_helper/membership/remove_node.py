@@ -2,8 +2,8 @@
 
 Without an administrator's request, a member is removed only if root verifies in EC2 that its
 instance is terminated; being unreachable or reported by musterd is not sufficient. A member that
-needs fencing is never removed, because it may be running. The stonith device's host map is updated
-last, so a name there that corosync.conf lacks indicates an interrupted removal.
+needs fencing or has a fence hold is never removed, because it may be running. The stonith device's
+host map is updated last, so a name there that corosync.conf lacks indicates an interrupted removal.
 """
 
 from collections.abc import Iterator, Mapping
@@ -58,6 +58,7 @@ def _steps(
     runs = state not in {NodeCondition.OFFLINE, NodeCondition.UNCLEAN}
     known_id = present.instances.get(name, "")
     _unless_quorate_without(nodes, name, len(after), found.device)
+    yield from lost_node.release_hold(found, member, state, known_id, asked=params.asked)
     if params.asked and runs:
         if name not in cib.leaving(found.cib):
             refuse(NOT_ASKED_TO_LEAVE(node=name, attribute=LEAVES))
@@ -89,8 +90,9 @@ def _finish(found: Snapshot, params: ExpelParams, spec: Spec, present: Members) 
     """Finish the interrupted removal of a node that only the stonith device's map has."""
     for name, instance_id in present.instances.items():
         if instance_id == params.leaving:
-            before = (*present.listed, Member(instance_id, name, ""))
-            yield from _forget(found, spec, before, present.listed)
+            member, off = Member(instance_id, name, ""), NodeCondition.OFFLINE
+            yield from lost_node.release_hold(found, member, off, instance_id, asked=params.asked)
+            yield from _forget(found, spec, (*present.listed, member), present.listed)
 
 
 def _forget(

@@ -5,6 +5,7 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 from pathlib import Path
 from typing import Any
+from xml.etree.ElementTree import XML, SubElement, tostring
 
 import pytest
 
@@ -15,6 +16,7 @@ from muster_common.messages.cluster import files as cluster_files
 from muster_common.messages.cluster import membership
 from muster_common.messages.cluster import running as running_cluster
 from muster_common.model.steps import Verb
+from muster_common.safety.fence_holds import Hold
 from muster_helper.bootstrap.authorize_pcs import trust
 from muster_helper.bootstrap.write_cluster_files import lay
 from muster_helper.dispatcher import Request
@@ -287,6 +289,43 @@ def test_removing_a_member_unknown_to_ec2_needs_manual_confirmation(
     for state, message in (("", membership.INSTANCE_FORGOTTEN), ("stopped", membership.NOT_FENCED)):
         with refused(message):
             perform(conductor, Verb.EXPEL, departure(conductor, asked=True), Described(state))
+
+
+def held(node: FakeMember) -> str:
+    """End the second member's fence early; return the id of its hold."""
+    hold = Hold(MEMBERS[1].name, "ab", 100)
+    node.nodes[hold.target] = {"online": "false", "unclean": "false"}
+    cib = XML(node.live)
+    configuration = cib.find("configuration")
+    if (constraints := configuration.find("constraints")) is None:
+        constraints = SubElement(configuration, "constraints")
+    SubElement(constraints, "rsc_ticket", id=hold.constraint, ticket=hold.ticket)
+    node.live = tostring(cib, encoding="unicode")
+    return hold.constraint
+
+
+@pytest.mark.parametrize(
+    ("state", "message"), [("stopping", membership.NOT_FENCED), ("", membership.INSTANCE_FORGOTTEN)]
+)
+def test_member_with_a_fence_hold_is_not_removed_while_it_may_run(conductor, state, message):
+    constraint = held(conductor)
+    with refused(message):
+        perform(conductor, Verb.EXPEL, departure(conductor, asked=True), Described(state))
+    assert constraint in conductor.live
+    assert not conductor.ran("pcs")
+
+
+@pytest.mark.parametrize("is_interrupted", [False, True])
+def test_removal_of_a_terminated_member_releases_its_fence_hold(conductor, is_interrupted):
+    constraint, params = held(conductor), departure(conductor, asked=False)
+    if is_interrupted:
+        conductor(
+            ("pcs", "cluster", "node", "remove", MEMBERS[1].name, "--skip-offline", "--force"),
+            timeout=1,
+        )
+    perform(conductor, Verb.EXPEL, params)
+    assert constraint not in conductor.live
+    assert conductor.device["pcmk_host_map"] == f"{MEMBERS[0].name}:{MEMBERS[0].instance_id}"
 
 
 def test_member_stays_if_its_fence_cannot_be_confirmed(conductor: FakeMember) -> None:
