@@ -75,7 +75,7 @@ def validate(given: Mapping[str, str]) -> Options:
     if action not in ACTIONS:
         raise wrong("action", f"unrecognised action {action}")
     # Not for validate-all, to which Pacemaker passes a made-up node name.
-    if action in _ON_ONE_INSTANCE and not re.fullmatch(r"i-[0-9a-f]+", plug):
+    if action in _ON_ONE_INSTANCE and not is_instance_id(plug):
         raise wrong("plug", f"{plug or 'an empty value'} is not an instance id")
     # Pacemaker passes its target as one of them; the other would stop another instance in its name.
     if action in _ON_ONE_INSTANCE and values["port"] not in {"", plug}:
@@ -99,6 +99,11 @@ def validate(given: Mapping[str, str]) -> Options:
         separator=values["separator"],
         nodename=given.get("nodename", ""),
     )
+
+
+def is_instance_id(plug: str) -> bool:
+    """Return True if a text has the form of an instance's id."""
+    return re.fullmatch(r"i-[0-9a-f]+", plug) is not None
 
 
 def _seconds(values: Mapping[str, str], name: str, *, least: int) -> int:

@@ -9,7 +9,7 @@ from muster_common.model import migration
 from muster_supervisor.duties.addresses import AddressWatch
 from muster_supervisor.duties.backups import BackupWatch
 from muster_supervisor.duties.cib_file import CibFileWatch
-from muster_supervisor.duties.commit_fence import FenceRequests, Resignation
+from muster_supervisor.duties.commit_fence import FenceRequests, LateStops, Resignation
 from muster_supervisor.duties.data import DataWatch
 from muster_supervisor.duties.disks import DiskWatch
 from muster_supervisor.duties.drill import DrillKill
@@ -35,6 +35,7 @@ from muster_supervisor.guard.duty import GuardWatch
 from muster_supervisor.host import Host
 from muster_supervisor.observation import Observation
 from muster_supervisor.observer import Observer
+from muster_supervisor.pending_stop.duty import StopWatch
 
 DUTIES: Sequence[Callable[[Host], Duty]] = (
     PlaceholderWatch,
@@ -61,7 +62,9 @@ DUTIES: Sequence[Callable[[Host], Duty]] = (
     PackageWatch,
     GuardWatch,
     FenceRequests,
+    LateStops,
     Resignation,
+    StopWatch,
 )
 _SHORTEST_PAUSE = 0.2  # seconds; bounds the rate while the membership flaps
 _AFTER_ERROR = 2.0  # seconds

@@ -29,6 +29,7 @@ class Ring:
     total: int  # includes a quorum device
     quorum: int
     quorate: bool
+    number: int = field(default=0, compare=False)  # it grows with every change
 
 
 @dataclass(frozen=True)
@@ -50,6 +51,7 @@ class Options:
     fabric_fencing: bool = False  # a fence device cuts a node off, and leaves it running
     fallback: bool = False  # the watchdog fallback is on
     commit_fence: bool = False  # a fence may end once its target can commit nothing
+    fence_holds: frozenset[tuple[str, float]] = frozenset()  # their targets, and since when
 
     @property
     def activities(self) -> Activities:

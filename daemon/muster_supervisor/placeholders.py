@@ -58,15 +58,6 @@ def is_settled(cib: Element) -> bool:
     return "dc-uuid" in cib.attrib and not any(_is_waiting(cib, node) for node in nodes)
 
 
-def has_history(cib: Element, name: str) -> bool:
-    """Return True if the status knows which resources a node runs."""
-    states = (one for one in cib.iterfind("status/node_state") if one.get("uname") == name)
-    return any(
-        one.find("lrm//lrm_resource") is not None and one.find(placeholder.path(one)) is None
-        for one in states
-    )
-
-
 def _is_unknown(cib: Element, node: Element) -> bool:
     state = cib.find(f"status/{_state(node)}")
     return state is None or (state.find("lrm") is None and state.get("expected") != "down")

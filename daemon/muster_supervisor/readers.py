@@ -9,7 +9,7 @@ from muster_common.corosync import cpgtool, quorumtool
 from muster_common.host.systemd import COROSYNC, PACEMAKER
 from muster_common.model.reports.supervision import Fault
 from muster_common.pacemaker import cib_reader, crm_mon, fallback
-from muster_common.safety import activity, commit_fence
+from muster_common.safety import activity, commit_fence, fence_holds
 from muster_supervisor import successor
 from muster_supervisor.observation import Options, Placement, Ring, Signal
 
@@ -74,7 +74,7 @@ def ring(output: str) -> Ring | None:
     found = quorumtool.parse(output)
     if found is None:
         return None
-    return Ring(found.own_id, found.votes, found.total, found.quorum, found.quorate)
+    return Ring(found.own_id, found.votes, found.total, found.quorum, found.quorate, found.ring)
 
 
 def links(output: str) -> dict[tuple[int, int], bool]:
@@ -145,7 +145,8 @@ def options(cib: Element | None, *, recent: bool) -> Options:
         for device in cib.iterfind("configuration/resources//primitive[@class='stonith']")
     )
     is_covered = not commit_fence.obstacles(cib)
-    return Options(maintenance, fencing, recent, fabric, fallback.is_enabled(cib), is_covered)
+    held = frozenset((each.target, each.since) for each in fence_holds.read(cib).values())
+    return Options(maintenance, fencing, recent, fabric, fallback.is_enabled(cib), is_covered, held)
 
 
 def placement(status: Element, ids: Mapping[str, int], own_name: str) -> Placement:

@@ -8,8 +8,8 @@ from xml.etree.ElementTree import Element
 
 from muster_common.model.placement import REMOTE_AGENT
 from muster_common.pacemaker import crm_mon
+from muster_common.pacemaker.placeholder import has_history
 from muster_common.pacemaker.placement import read_placement, service_nodes
-from muster_supervisor.placeholders import has_history
 
 
 def verdict(cib: Element, before: Element | None, after: Element | None, node: str) -> bool | None:

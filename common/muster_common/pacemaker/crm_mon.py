@@ -106,6 +106,7 @@ class FenceEvent(NamedTuple):
     client: str  # the program that requested it
     origin: str
     exit_reason: str
+    is_confirmation: bool = False  # no device has acted: `pcs stonith confirm`
 
 
 class Operation(NamedTuple):
@@ -276,9 +277,15 @@ def fence_events(root: "Element") -> list[FenceEvent]:
             client=each.get("client", "").partition(".")[0],  # a process id follows
             origin=each.get("origin", ""),
             exit_reason=each.get("exit-reason", ""),
+            is_confirmation=each.get("delegate") == "a human",  # the same in Pacemaker 2.1 and 3.0
         )
         for each in root.iterfind("fence_history/fence_event")
     ]
+
+
+def has_fence_history(root: "Element") -> bool:
+    """Return False if the fencer has not answered, so that an empty history means nothing."""
+    return root.find("fence_history[@status]") is None
 
 
 def being_fenced(root: "Element") -> frozenset[str]:

@@ -17,8 +17,9 @@ FIRST_AGENT = "fence_muster"
 SAFE_POLICIES = frozenset({"stop", "freeze", "demote", "suicide", "fence"})  # no-quorum-policy
 UNEVEN_QUORUM = ("auto_tie_breaker", "last_man_standing")  # let a minority have quorum
 
+SAME_FENCE = 20.0  # seconds between an agent's decision and Pacemaker's result, on two clocks
+
 _KEPT = 8  # times in one attribute
-_SAME_FENCE = 20.0  # seconds between an agent's decision and Pacemaker's result, on two clocks
 
 
 def is_enabled(cib: Element) -> bool:
@@ -82,11 +83,23 @@ def is_commits_only(status: Element, fence: crm_mon.FenceEvent) -> bool:
     return _is_noted(status, fence, COMMITS_FENCED)
 
 
+def list_commits_fenced(status: Element) -> dict[str, float]:
+    """Return node name -> the time of its latest such fence that any online member has noted."""
+    noted = (
+        (name.removeprefix(COMMITS_FENCED), at)
+        for attributes in crm_mon.node_attributes(status).values()
+        for name, value in attributes.items()
+        if name.startswith(COMMITS_FENCED)
+        for at in _times(value)
+    )
+    return dict(sorted(noted))
+
+
 def _is_noted(status: Element, fence: crm_mon.FenceEvent, prefix: str) -> bool:
     values = crm_mon.attribute_values(status, f"{prefix}{fence.target}").values()
     times = (each for value in values for each in _times(value))
     completed = crm_mon.parse_timestamp(fence.completed)
-    return fence.status == "success" and any(abs(completed - at) <= _SAME_FENCE for at in times)
+    return fence.status == "success" and any(abs(completed - at) <= SAME_FENCE for at in times)
 
 
 def _times(value: str) -> list[float]:

@@ -11,13 +11,14 @@ from xml.etree.ElementTree import Element
 
 from muster_common.model.reports.disks import SWITCH, DiskHold
 from muster_common.pacemaker import cib_reader, crm_mon
+from muster_common.pacemaker.placeholder import has_history
 from muster_common.pacemaker.placement import read_placement
 from muster_common.pacemaker.values import is_false, parse_host_map
 from muster_common.replicas.count import count
 from muster_common.replicas.model import ReplicaSet, ReplicaState
 from muster_common.safety import activity, holds, last_copy
 from muster_common.safety.activity import Kind
-from muster_supervisor import placeholders, successor
+from muster_supervisor import successor
 from muster_supervisor.disks.notes import Note, Remedy, Request
 from muster_supervisor.disks.selection import ANY_RESOURCE
 from muster_supervisor.observation import Ring
@@ -134,7 +135,7 @@ def _keeps_quorum(ring: Ring, witnesses: Set[int]) -> bool:
 def _without_successor(case: Case, after_loss: Callable[[], Element]) -> DiskHold | None:
     healthy, running = set(case.witnesses.values()), _running(case)
     # A peer that has not joined the DC does not know what the node runs.
-    if not running and placeholders.has_history(case.cib, case.node):
+    if not running and has_history(case.cib, case.node):
         return None
     for resource in count(read_placement(case.status)):
         if running & set(resource.primitives) and _needs_copy(resource, case.node, healthy):

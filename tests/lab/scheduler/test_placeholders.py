@@ -10,6 +10,7 @@ from file_cluster import FileCluster
 from muster_common.host import cluster_mark
 from muster_common.host.paths import Paths
 from muster_common.pacemaker import crm_mon
+from muster_common.pacemaker.placeholder import has_history
 from muster_supervisor import placeholders
 from muster_supervisor.duties.placeholders import CRASH_FILE, PlaceholderWatch
 from muster_supervisor.liveness import Process
@@ -98,7 +99,7 @@ def test_holder_is_awaited_while_it_is_pending_and_fenced_when_it_leaves(played)
     played.begin()
     assert played.recover(PENDING) == []
     assert {each.id for each in crm_mon.resources(played.status())} == {"fence-web", "web"}
-    assert [placeholders.has_history(played.cib(), each) for each in NODES] == [False, True, True]
+    assert [has_history(played.cib(), each) for each in NODES] == [False, True, True]
     played.elect(LEFT | {"expected": "down"})  # as a DC assumes of a lost node that it never knew
     assert played.actions() == [FENCE, "web start"]
 
