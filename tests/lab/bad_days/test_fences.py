@@ -9,7 +9,7 @@ from guides import fill, read_recipe
 from incidents import DENIED, MUSTERD, place, served_by, spare_of
 from kinds.web import TRIO
 from muster_common.messages import phases
-from muster_common.messages.cloud.fence_agent import SHUTDOWN_NOT_SKIPPED
+from muster_common.messages.cloud.fence_agent import FENCE_STATE_NOT_REACHED, SHUTDOWN_NOT_SKIPPED
 from muster_common.messages.cluster.health import FENCE_FAILING
 from muster_demo.cluster import CLUSTER
 from observe import ids, status
@@ -83,6 +83,21 @@ def test_holder_that_nodes_may_not_stop_is_stopped_manually(cluster):
     served_by(cluster, cluster.others(holder))
     cluster.lab.clear_faults()
     cluster.healthy(150)
+
+
+def test_confirmation_ends_the_attempt_that_waits_for_ec2(cluster):
+    lab, holder, since = cluster.lab, cluster.holder(), time.time()
+    survivors = cluster.others(holder)
+    lab.hold_stops(holder.instance_id)
+    lab.kill(holder.instance_id)
+    cluster.until(lambda: lab.node(holder.instance_id).state == "stopping", "its fence begins")
+    type_on(lab, survivors[0], CONFIRM, NODE=holder.hostname)
+    served_by(cluster, survivors)
+    assert lab.node(holder.instance_id).state == "stopping"
+    for node in survivors:
+        log = cluster.run(node, f"journalctl --unit=pacemaker --since=@{since:.6f}")
+        assert "Fencing did not complete" not in log
+        assert FENCE_STATE_NOT_REACHED.code not in log
 
 
 def test_confirmation_cancels_the_start_of_a_fenced_node(cluster):

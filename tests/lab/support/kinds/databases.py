@@ -1,5 +1,6 @@
 """Clusters with PostgreSQL, under the policy that `muster policy` prints."""
 
+import application
 import archives
 from clusters import Kind
 from muster_lab.client import CHECKOUT
@@ -29,3 +30,11 @@ def _unblock(cluster):
 POSTGRESQL = database_kind("postgresql", f'{EXAMPLE}options = {{ archive = "{ARCHIVE}" }}\n')
 # On the release that SUITE= selects, so that CI needs no second package and base image.
 POSTGRESQL_IN_CI = database_kind("pg-ci", POSTGRESQL.spec, suite=None)
+# The database beside an application, also on the release that SUITE= selects.
+TWO_TIERS = database_kind(
+    "two-tiers",
+    f'{EXAMPLE}options = {{ archive = "none" }}\n{application.SPEC}',
+    suite=None,
+    launch=None,
+    files=application.FILES,
+)
