@@ -11,6 +11,7 @@ from muster_chaos.checker import (
     ChaosError,
     Event,
     History,
+    Impairment,
     Reading,
     Restore,
     Status,
@@ -49,7 +50,28 @@ GOOD = History(
 )
 OUTAGE = {"writes": writes(range(11, 90))}
 
+
+def held(*impairments, silent=range(21, 150), members=(), until=180):
+    """No write succeeds from 20 to 150, while stops are held. `members` are (time, node, text)."""
+    return {
+        "held": (0, until),
+        "planned": False,
+        "writes": writes(silent),
+        "statuses": statuses(silent),
+        "impairments": [Impairment(*each) for each in impairments],
+        "events": [Event(at, "member", node, text) for at, node, text in members],
+        "witnessed": GOOD.witnessed | {"member", "application", "mount"},
+    }
+
+
 BROKEN = [
+    ("waits-for-stop", held()),
+    ("waits-for-stop", held(("a", 20, 200))),
+    ("waits-for-stop", held(("a", 20, 30), members=[(20, "a", "none")])),
+    ("waits-for-stop", held(("a", 20, 200), ("b", 10, 25))),
+    ("waits-for-stop", held(("a", 20, 200), members=[(10, "b", "none"), (25, "b", "runs")])),
+    ("waits-for-stop", held(("a", 20, 200), ("", 145, 160))),
+    ("waits-for-stop", held(("a", 20, 200), until=145)),  # the stop has ended the outage
     ("lost-write", {"reading": Reading(200, ALL - {7})}),
     ("lost-write", {"reading": Reading(200, frozenset())}),
     ("lost-write", {"reading": Reading(200, ALL - {7}), "began": 50}),
@@ -84,6 +106,17 @@ BROKEN = [
     ("needless-kill", {"events": events("kill a")}),
 ]
 NEAR_MISSES = {
+    "a late write without a stop": held(("a", 20, 200), silent=range(21, 140)),
+    "two nodes are broken": held(("a", 20, 200), ("b", 20, 200)),
+    "a second node has returned late": held(("a", 20, 200), ("b", 20, 40)),
+    "a second node still boots": held(
+        ("a", 20, 200), members=[(9, "b", "none"), (40, "b", "runs")]
+    ),
+    "a second node stays off": held(("a", 20, 200), ("b", 20, 22), members=[(21, "b", "none")]),
+    "each majority has a new fault": held(("a", 20, 70), ("b", 75, 80), ("c", 85, 90)),
+    "a fault of all nodes": held(("", 60, 70)),
+    "a short fault within a long one": held(("", 0, 100), ("", 5, 6)),
+    "the outage follows the hold": held(until=100),
     "an unanswered write is there": {"writes": writes([7])},
     "an unanswered write is missing": {"writes": writes([7]), "reading": Reading(200, ALL - {7})},
     "a write follows the read": {"reading": Reading(198.5, ALL - {199})},
@@ -119,6 +152,7 @@ def test_a_near_miss_passes(name):
         {"writes": []},
         {"statuses": []},
         {"reading": None},
+        {"held": (0, 100)},
         *({"witnessed": GOOD.witnessed - {name}} for name in WITNESSES),
     ],
 )

@@ -57,7 +57,8 @@ def test_a_run_without_a_verdict_fails(played, result):
 
 
 @pytest.mark.parametrize(
-    ("workload", "fallback"), [("postgresql", False), ("mariadb", False), ("unit", True)]
+    ("workload", "fallback"),
+    [("postgresql", False), ("mariadb", False), ("unit", True), ("two-tiers", False)],
 )
 def test_the_printed_command_draws_the_same_rounds(played, workload, fallback):
     with pytest.raises(AssertionError) as caught:
@@ -69,5 +70,11 @@ def test_the_printed_command_draws_the_same_rounds(played, workload, fallback):
     assert (replace(setup, suite=suite), [*itertools.islice(rounds, 20)]) == played.given[:2]
 
 
+def test_the_seed_chooses_the_workload():
+    options = (command_line._parser().parse_args([f"--seed={seed}"]) for seed in range(1, 6))
+    workloads = [command_line._schedule(each)[0].workload for each in options]
+    assert workloads == ["postgresql", "unit", "two-tiers", "unit", "postgresql"]
+
+
 def test_no_round_begins_after_the_minutes():
-    assert list(draw_for(0, 7, ["move"])) == []
+    assert list(draw_for(0, 7, create_setup("unit"), ["move"])) == []

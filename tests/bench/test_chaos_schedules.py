@@ -7,6 +7,7 @@ from unittest.mock import Mock
 import pytest
 
 from fake_ec2.ports import MachineError
+from muster_chaos import holds, runner
 from muster_chaos.actions import ACTIONS, Action
 from muster_chaos.campaign import REBOOTS, is_spent
 from muster_chaos.checker import ChaosError, Event, Violation
@@ -16,11 +17,13 @@ from muster_chaos.target import RefusedError, Target, judge_exit
 
 DATABASE = Setup("postgresql")
 SETUPS = [Setup(name, fallback) for name in ("unit", "postgresql") for fallback in (False, True)]
-SETUPS += [Setup("mariadb"), Setup("postgresql", archive=True)]
+TWO_TIERS = Setup("two-tiers")
+SETUPS += [Setup("mariadb"), Setup("postgresql", archive=True), TWO_TIERS]
 
 
 def rounds(seed, count=100, setup=DATABASE, **selection):
-    return list(itertools.islice(draw(seed, select(setup, **selection)), count))
+    drawn = draw(seed, select(setup, **selection), with_losses=setup.holds_stops)
+    return list(itertools.islice(drawn, count))
 
 
 def names(*schedule):
@@ -58,6 +61,50 @@ def test_no_round_asks_for_the_impossible():
         if any(step.lasting for step in steps):
             assert names(steps[1:]) <= {"kill-service"}
     assert not destroying & set(select(Setup("unit", fallback=True)))
+
+
+def test_each_round_with_held_stops_has_a_loss_and_destroys_no_copy():
+    schedule = rounds(3, 400, TWO_TIERS)
+    assert sum(any(map(holds.is_loss, names(steps))) for steps in schedule) > 0.9 * len(schedule)
+    assert not kinds(*schedule) & {"termination", "held", "drill"}
+    assert not names(*schedule) & {"roll", "lose-wal", "power-cut-newcomer"}
+    for pair in ({"reboot", "power-cut"}, {"move", "power-cut"}, {"hang", "partition"}):
+        assert any(pair <= names(steps) for steps in rounds(3, 4000, TWO_TIERS))
+
+
+@pytest.mark.parametrize(
+    ("name", "reach"),
+    [
+        *(("reboot", "none"), ("move", "none"), ("freeze-musterd", "none")),
+        *(("power-cut", "node"), ("standby", "node"), ("cut-api", "node")),
+        *(("aws-down", "all"), ("maintenance", "all"), ("stall-root-standbys", "all")),
+    ],
+)
+def test_an_action_excuses_only_the_nodes_that_it_affects(name, reach):
+    assert holds.find_reach(name) == reach
+
+
+def test_stops_are_held_during_the_steps_and_land_in_turn_with_live_nodes_last(monkeypatch):
+    states = {"i-live": "stopping", "i-dead": "stopping", "i-fine": "running"}
+    log, seen = [], Mock(members={"i-live", "i-fine"})
+
+    def find(name):
+        return SimpleNamespace(instance_id=name, state=states[name])
+
+    def land(name):
+        log.append(f"land {name}")
+        states[name] = "running"
+        seen.members.add(name)
+
+    seen.lab = Mock(node=find, nodes=lambda: [*map(find, states)], land_stops=land)
+    seen.lab.hold_stops = lambda name: log.append(f"hold {name}")
+    monkeypatch.setitem(ACTIONS, "move", Action("work", lambda _: log.append("step")))
+    monkeypatch.setattr(Run, "node", Mock())
+    monkeypatch.setattr(runner, "DETECTION", 0)
+    commits = Mock(acknowledged=lambda: [SimpleNamespace(at=float("inf"))])
+    Run(Mock(), seen, commits, None)._perform_held([Step("move")], 0)
+    landings = ["land i-fine", "land i-dead", "land i-live"]
+    assert log == [*(f"hold {name}" for name in states), "step", *landings]
 
 
 def test_pcs_writes_no_old_configuration_during_the_restore_of_a_disk():

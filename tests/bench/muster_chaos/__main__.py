@@ -17,13 +17,15 @@ from muster_chaos.runner import RECOVERY
 from muster_chaos.schedules import Round, Setup
 from muster_chaos.workloads import WORKLOADS, create_workload
 
+_BY_SEED = ("unit", "postgresql", "unit", "two-tiers")
+
 
 def _parser() -> ArgumentParser:
     parser = ArgumentParser(prog="muster_chaos", description=__doc__)
     add, names = parser.add_argument, {"type": lambda text: text.split(","), "default": []}
     add("--seed", type=int, default=1)
     add("--minutes", type=float, default=20, help="begin no random round after these (default: 20)")
-    add("--workload", choices=WORKLOADS, help="default: postgresql for odd seeds, else unit")
+    add("--workload", choices=WORKLOADS, help=f"default, from seed 0 in turn: {_BY_SEED}")
     add("--only", **names, help="actions or kinds, with commas")
     add("--without", **names, help="actions or kinds, with commas")
     add("--list", action="store_true", help="print the actions with their kinds")
@@ -78,10 +80,10 @@ def _schedule(asked: Namespace) -> tuple[Setup, Iterable[Round]]:
         return schedules.loads(asked.replay.read_text(encoding="utf-8"))
     if asked.shorten:
         raise ValueError("--shorten needs --replay")
-    workload = asked.workload or ("postgresql" if asked.seed % 2 else "unit")
+    workload = asked.workload or _BY_SEED[asked.seed % len(_BY_SEED)]
     setup = create_setup(workload, fallback=asked.fallback, address=asked.address)
     return setup, draw_for(
-        asked.minutes, asked.seed, schedules.select(setup, asked.only, asked.without)
+        asked.minutes, asked.seed, setup, schedules.select(setup, asked.only, asked.without)
     )
 
 

@@ -9,7 +9,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from clusters import found
-from muster_chaos.checker import ChaosError, Event, History, Violation
+from muster_chaos.checker import ChaosError, Event, History, Violation, list_silences
 from muster_chaos.runner import RECOVERY, running
 from muster_chaos.schedules import Round, Setup, draw
 from muster_chaos.workloads import Workload
@@ -33,10 +33,11 @@ def create_setup(workload: str, *, fallback: bool = False, address: str = "") ->
     return Setup(workload, fallback, suite, address, archive=is_database, volumes=is_database)
 
 
-def draw_for(minutes: float, seed: int, names: Sequence[str]) -> Iterator[Round]:
+def draw_for(minutes: float, seed: int, setup: Setup, names: Sequence[str]) -> Iterator[Round]:
     """Return a seed's rounds. They end after some minutes from now, foundings included."""
     ends = time.monotonic() + 60 * minutes
-    return itertools.takewhile(lambda _: time.monotonic() < ends, draw(seed, names))
+    rounds = draw(seed, names, with_losses=setup.holds_stops)
+    return itertools.takewhile(lambda _: time.monotonic() < ends, rounds)
 
 
 def report_folders(name: str) -> Iterator[Path]:
@@ -71,6 +72,8 @@ def play_all(
                 violations = run.play(steps, recovery)
                 for text in dict.fromkeys(event.text for event in run.history.of("refused")):
                     print(f"  refused: {text}")
+                if run.history.held:
+                    print(f"  {_describe_hold(run.history)}")
                 _report(run.folder, violations)
                 yield run.history, violations
                 steps = next(rounds, None)
@@ -80,6 +83,12 @@ def play_all(
                 print(time.strftime("%T"), "the loss of all nodes, and a restore from the archive")
                 _report(run.folder, violations := run.restore(recovery))
                 yield replace(run.history, events=()), violations
+
+
+def _describe_hold(history: History) -> str:
+    longest = max((until - since for since, until in list_silences(history)), default=0)
+    stops = len(history.of("landing"))
+    return f"held stops: {stops}; longest pause beside a healthy majority: {longest:.0f} s"
 
 
 def _report(folder: Path, violations: Iterable[Violation]) -> None:

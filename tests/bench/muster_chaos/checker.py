@@ -1,5 +1,6 @@
-"""The five rules, as pure functions of what was observed. Times are seconds since 1970."""
+"""The rules, as pure functions of what was observed. Times are seconds since 1970."""
 
+import itertools
 from bisect import bisect_right
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
@@ -12,7 +13,9 @@ SILENCE = 30.0  # without an acknowledged write, after which no status may be he
 RECONNECT = 5.0  # for the client to find a service that has just returned
 STEADY = 6.0  # for which a recovered cluster is healthy
 STOP = 60.0  # for which a service may go on after a restore has taken effect
+RESUMPTION = 120.0  # for a healthy majority to commit again without a stop, on a loaded machine
 WITNESSES = ("writer", "address", "boot")
+_HOLD_WITNESSES = ("member", "application", "mount")
 RESTORE_CODES = ("no-archiving", "no-restore", "lost-in-archive")
 # Events that are violations by themselves.
 _CODES = {
@@ -41,6 +44,14 @@ class Status(NamedTuple):
     at: float
     node: str
     problems: str = ""
+
+
+class Impairment(NamedTuple):
+    """A period in which a step has affected a node; all nodes if that is ""."""
+
+    node: str
+    since: float
+    until: float
 
 
 class Violation(NamedTuple):
@@ -83,6 +94,7 @@ class History:
         unmonitored: the periods in which the administrator had monitoring turned off.
         takeover: the period in which the service had to return while a fault lasted.
         transactions: like `writes`, but of clients that do not measure outages.
+        held: the period in which EC2 carried out no stop.
     """
 
     began: float
@@ -99,6 +111,8 @@ class History:
     unmonitored: Sequence[tuple[float, float]] = ()
     takeover: tuple[float, float] | None = None
     transactions: Sequence[Row] = ()
+    held: tuple[float, float] | None = None
+    impairments: Sequence[Impairment] = ()
 
     def of(self, *kinds: str) -> list[Event]:
         """Return the events of these kinds."""
@@ -108,7 +122,7 @@ class History:
 def check(history: History) -> list[Violation]:
     """Return the first violation of each code. Raises ChaosError if evidence is missing."""
     first: dict[str, Violation] = {}
-    for rule in (_safe_data, _honest_status, _recovery, _harmless_work):
+    for rule in (_safe_data, _honest_status, _recovery, _majority_commits, _harmless_work):
         for violation in rule(history):
             first.setdefault(violation.code, violation)
     evidence = {
@@ -116,6 +130,7 @@ def check(history: History) -> list[Violation]:
         "status": history.statuses,
         "reading of the data": history.reading or "no-recovery" in first,
         **{name: name in history.witnessed for name in WITNESSES},
+        **{name: name in history.witnessed for name in _HOLD_WITNESSES if history.held},
     }
     if missing := [name for name, seen in evidence.items() if not seen]:
         raise ChaosError(f"the round has recorded no {', no '.join(missing)}")
@@ -226,6 +241,42 @@ def unrecovered(
         if problems := max(recent, default="no status"):
             reasons.append(f"{node}: {problems}")
     return reasons
+
+
+def _majority_commits(history: History) -> Iterator[Violation]:
+    for since, until in list_silences(history):
+        if until - since > RESUMPTION:
+            text = f"no write for {until - since:.0f} s beside a healthy majority, with held stops"
+            yield Violation("waits-for-stop", since + RESUMPTION, text)
+
+
+def list_silences(history: History) -> Iterator[tuple[float, float]]:
+    """Yield the periods without a write in which stops were held and one majority was healthy.
+
+    Any majority has every acknowledged commit, because no such round destroys a copy.
+    """
+    if history.held is None:
+        return
+    began, ended = history.held
+    absences = [*history.impairments, *_list_absences(history)]
+    for majority in itertools.combinations(history.nodes, len(history.nodes) // 2 + 1):
+        excused = [(x.since, x.until) for x in absences if x.node in {"", *majority}]
+        since = began
+        for start, end in sorted([*excused, *((x.at, x.at) for x in history.writes), (ended, inf)]):
+            if since < start <= ended:
+                yield since, start
+            since = max(since, end)
+
+
+def _list_absences(history: History) -> Iterator[Impairment]:
+    """Yield the periods in which a node has run no Pacemaker. A round begins with all of them."""
+    since: dict[str, float] = {}
+    for event in history.of("member"):
+        if event.text == "none":
+            since.setdefault(event.node, event.at)
+        elif event.node in since:
+            yield Impairment(event.node, since.pop(event.node), event.at)
+    yield from (Impairment(node, at, inf) for node, at in since.items())
 
 
 def _harmless_work(history: History) -> Iterator[Violation]:

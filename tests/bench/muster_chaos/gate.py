@@ -24,7 +24,7 @@ def require_no_violation(setup: Setup, seed: int, minutes: float, folder: Path) 
 
     command = _describe_command(setup, seed, minutes)
     print(command)  # also for a timeout, or a kill that the lab finds afterwards
-    rounds, done = draw_for(minutes, seed, select(setup)), 0
+    rounds, done = draw_for(minutes, seed, setup, select(setup)), 0
     try:
         results = play_all(create_workload(setup), rounds, folders(), restores=setup.archive)
         with closing(results):

@@ -8,13 +8,14 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from datetime import datetime
+from functools import partial
 from pathlib import Path
 
 from fake_ec2.ports import MachineError
 from muster_bench.commits import PAUSE, Commits
-from muster_chaos import checker, schedules
+from muster_chaos import checker, holds, schedules
 from muster_chaos.actions import ACTIONS, Effect
-from muster_chaos.checker import ChaosError, Event, History, Violation
+from muster_chaos.checker import ChaosError, Event, History, Impairment, Violation
 from muster_chaos.schedules import Round, Step
 from muster_chaos.target import RefusedError, Target
 from muster_chaos.witnesses import Witnesses, existing
@@ -28,6 +29,10 @@ RECOVERY = 300.0  # seconds from the end of the last step until the cluster must
 DETECTION = 14.0  # seconds in which Corosync loses a node, and the other members' statuses show it
 TAKEOVER = 90.0  # seconds in which the service must return while a fault lasts
 CLEANUP = 120.0  # seconds after the recovery; the claim of a killed drill lasts for 90
+RETURN = 180.0  # seconds from the landing of a node's stop until it runs Pacemaker again
+# Beyond the steps of a round, a hold waits for late ones, for a boot and a write, and two landings.
+_LATE_STEPS, _BOOT = TAKEOVER + 30, 60.0
+_HOLD = _LATE_STEPS + DETECTION + _BOOT + checker.RESUMPTION + 2 * RETURN
 # The lab's answers when another step has changed the node first. Any other one is an error.
 _OVERTAKEN = (
     "not running|running already|lost power|no disk is mounted|is stalled|cannot run anything"
@@ -45,6 +50,7 @@ class Run:
         self.over = threading.Event()
         self._rounds: list[Round] = []
         self._unmonitored: list[tuple[float, float]] = []
+        self._held: tuple[float, float] | None = None
 
     def play(self, steps: Round, recovery: float = RECOVERY) -> list[Violation]:
         """Run a round, wait for the recovery, and return the checker's verdict."""
@@ -53,7 +59,8 @@ class Run:
         self.save()
         began = time.time()
         self.wait(lambda: min(self.seen.last_seen[k] for k in checker.WITNESSES) > began, 10)
-        targets, takeover = self.perform(steps, recovery)
+        perform = self._perform_held if self.workload.setup.holds_stops else self.perform
+        targets, takeover = perform(steps, recovery)
         calm = time.time()
         planned = all(ACTIONS[step.action].kind == "work" for step in steps)
         pause = checker.STEADY if planned else DETECTION  # no earlier status may count
@@ -88,6 +95,8 @@ class Run:
             unmonitored=tuple(self._unmonitored),
             takeover=takeover,
             transactions=self.workload.list_transactions(),
+            held=self._held,
+            impairments=[*_list_impairments(steps, targets)],
         )
         return self._note(checker.check(self.history))
 
@@ -163,6 +172,40 @@ class Run:
                 self._end(step, target, time.time() + patience)
         return targets, takeover
 
+    def _perform_held(self, steps: Round, patience: float) -> tuple[list[Target], tuple | None]:
+        """Do the same while EC2 carries out no stop; land them once writes succeed, or are late."""
+        began = time.time()
+        for node in existing(self.lab):
+            self.lab.hold_stops(node.instance_id)
+        pool = ThreadPoolExecutor(1)
+        task = pool.submit(self.perform, steps, patience + _HOLD)
+        pool.shutdown(wait=False)
+        # A step may wait for a node that only its stop brings back.
+        self.wait(task.done, max(step.at + step.seconds for step in steps) + _LATE_STEPS)
+        if task.done():
+            task.result()
+        self.over.wait(DETECTION)
+        since = time.time()
+        self.wait(lambda: self.commits.acknowledged()[-1].at > since, _BOOT + checker.RESUMPTION)
+        self._held = began, time.time()
+        self._land_stops()
+        return task.result()
+
+    def _land_stops(self) -> None:
+        """Land one at a time, and those of live nodes last, so that they cost no quorum."""
+        stopping = [node for node in existing(self.lab) if node.state == "stopping"]
+        for node in existing(self.lab):
+            if node.instance_id not in ids(stopping):
+                self.lab.land_stops(node.instance_id)
+        for node in sorted(stopping, key=lambda node: node.instance_id in self.seen.members):
+            self.seen.note("landing", node.instance_id)
+            self.lab.land_stops(node.instance_id)
+            self.wait(partial(self._has_returned, node), RETURN)
+
+    def _has_returned(self, node: Node) -> bool:
+        is_running = self.lab.node(node.instance_id).state == "running"
+        return is_running and node.instance_id in self.seen.members
+
     def _step(self, step: Step, deadline: float) -> Target:
         self.over.wait(step.at)
         action, began = ACTIONS[step.action], time.time()
@@ -180,6 +223,7 @@ class Run:
     def _end(self, step: Step, target: Target, deadline: float) -> None:
         if (end := ACTIONS[step.action].end) and self._attempt(step, end, target, deadline):
             self.seen.note("end", target.id, step.action)
+        target.ended = time.time()
 
     def _attempt(self, step: Step, effect: Effect, target: Target, deadline: float | None) -> bool:
         """Return True if it was done; with a deadline, a refused effect is repeated until then."""
@@ -241,6 +285,12 @@ class Run:
         (self.folder / "timeline.txt").write_text(text, encoding="utf-8")
         schedule = schedules.dumps(self.workload.setup, self._rounds)
         (self.folder / "schedule.json").write_text(schedule, encoding="utf-8")
+
+
+def _list_impairments(steps: Round, targets: list[Target]) -> Iterator[Impairment]:
+    for step, target in zip(steps, targets, strict=True):
+        if (reach := holds.find_reach(step.action)) != "none":
+            yield Impairment(target.id if reach == "node" else "", target.began, target.ended)
 
 
 @contextmanager

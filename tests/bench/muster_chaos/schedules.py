@@ -6,6 +6,7 @@ import random
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import asdict, dataclass
 
+from muster_chaos import holds
 from muster_chaos.actions import ACTIONS, ROLES
 
 
@@ -24,13 +25,20 @@ class Setup:
     volumes: bool = False  # PostgreSQL is on EBS volumes instead of the lab's data disks
 
     def __post_init__(self) -> None:
-        if self.fallback and self.workload == "mariadb":
-            raise ValueError("the fallback allows no shared disk, which MariaDB needs")
+        if self.fallback and self.workload in {"mariadb", "two-tiers"}:
+            raise ValueError(f"the fallback allows no shared disk, which {self.workload} needs")
+
+    @property
+    def holds_stops(self) -> bool:
+        """Whether EC2 carries out no stop until the steps of a round have ended."""
+        return self.workload == "two-tiers"
 
     @property
     def features(self) -> set[str]:
         """What an action may need."""
         features = {self.workload, "fallback" if self.fallback else "no-fallback"}
+        if self.holds_stops:  # a termination would be held too, and no action may land a stop
+            return {*features, "postgresql"}
         # The fallback allows no shared volume, so each node then has the only copy of its writes.
         if features != {"unit", "fallback"}:
             features.add("spare-copy")
@@ -79,18 +87,27 @@ def select(setup: Setup, only: Sequence[str] = (), without: Sequence[str] = ()) 
         if action.needs in {"", *setup.features}
         and ({name, action.kind} & set(only) if only else action.kind != "sabotage")
         and not {name, action.kind} & set(without)
+        and not (setup.holds_stops and name in holds.UNSUITED)
     ]
     if not names:
         raise ValueError("none of the selected actions suits this cluster; see --list")
     return names
 
 
-def draw(seed: int, names: Sequence[str]) -> Iterator[Round]:
-    """Yield rounds without end. The least used action comes first, so a run soon covers all."""
+def draw(seed: int, names: Sequence[str], *, with_losses: bool = False) -> Iterator[Round]:
+    """Yield rounds without end. The least used action comes first, so a run soon covers all.
+
+    `with_losses` puts the loss of a node into each round, because only a fence meets a held stop.
+    """
     chance, used = random.Random(seed), dict.fromkeys(names, 0)
     work = [name for name in names if ACTIONS[name].kind == "work"]
     faults = [name for name in names if name not in work]
     survivable = [name for name in faults if ACTIONS[name].survivable]
+    losses = [name for name in faults if with_losses and holds.is_loss(name)]
+    company = [name for name in names if "all" not in ACTIONS[name].claims.split()]
+    chores = [name for name in company if name in work]
+    beside_loss = {"work": [chores] * 2, "another loss": [losses], "anything": [company] * 2}
+    shapes = (*(beside_loss if losses else ("planned", "mixed", "mixed")), "lasting")
 
     def overlapping(*pools: Sequence[str]) -> Round:
         steps: list[Step] = []
@@ -106,14 +123,17 @@ def draw(seed: int, names: Sequence[str]) -> Iterator[Round]:
         return steps
 
     while True:
-        for shape in chance.sample(("planned", "mixed", "mixed", "lasting"), 4):
+        for shape in chance.sample(shapes, 4):
             if shape == "planned" and work:
                 yield overlapping(*[work] * chance.randint(2, 4))
             elif shape == "mixed" and faults:
                 pools = [faults] * chance.randint(1, 3) + [work] * chance.randint(0, 2)
                 yield overlapping(*chance.sample(pools, len(pools)))
+            elif shape in beside_loss:
+                pools = [losses, *beside_loss[shape]]
+                yield overlapping(*chance.sample(pools, len(pools)))
             elif shape == "lasting" and survivable:
-                [fault] = overlapping(survivable)
+                [fault] = overlapping(losses or survivable)
                 steps = [Step(fault.action, fault.role, seconds=10, lasting=True)]
                 if fault.role != "holder" and "kill-service" in names:
                     steps.append(Step("kill-service", at=chance.randint(1, 15)))

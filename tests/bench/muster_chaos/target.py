@@ -5,8 +5,9 @@ import re
 import subprocess
 import time
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property
+from math import inf
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -34,6 +35,8 @@ class Target:
     node: Node
     seconds: float
     after_recovery: Callable[[], list[str]] = list  # returns the faults of the watchdog fallback
+    began: float = field(default_factory=time.time)
+    ended: float = inf  # after its undo
 
     @property
     def id(self) -> str:

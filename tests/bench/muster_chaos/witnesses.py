@@ -9,6 +9,7 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
+import application
 from muster.errors import ClientError
 from muster_api import goals
 from muster_api.transport import Transport
@@ -18,6 +19,7 @@ from muster_common.host import cluster_mark, mounts
 from muster_common.host.paths import Paths
 from muster_demo.cluster import PRIVATE
 from muster_lab.client import Lab
+from muster_lab.disks import DATA_DIRECTORY
 from muster_lab.loop_mounts import is_lab_device
 from muster_lab.views import Node
 from observe import moments
@@ -25,6 +27,7 @@ from postgresql import DIRECTORY
 from writers import Process, Writers
 
 _BOOT_ID = "/proc/sys/kernel/random/boot_id"
+_CONTROLLER = r"(\S*/)?pacemaker-controld$"
 
 
 def existing(lab: Lab) -> list[Node]:
@@ -39,6 +42,7 @@ class Witnesses:
         holder: the last known host name of the service's node; `dc` likewise.
         initialized: the instances on which cloud-init has finished once.
         joined: those that have begun to join the cluster.
+        members: beside a second service, those that run Pacemaker now.
     """
 
     def __init__(self, lab: Lab, workload: Workload) -> None:
@@ -49,6 +53,7 @@ class Witnesses:
         self.holder = self.dc = ""
         self.initialized: set[str] = set()
         self.joined: set[str] = set()
+        self.members: set[str] = set()
         self._values: dict[tuple[str, str], str] = {}
         self._since: dict[str, dict[str, float]] = {}  # by kind, then by the node that has it
         self._servers: set[Process] = set()
@@ -138,6 +143,8 @@ class Witnesses:
 
     def _processes(self) -> None:
         patterns = {"writer": self._workload.writer, "server": self._workload.server}
+        if self._workload.second:
+            patterns |= {"application": self._workload.second, "member": _CONTROLLER}
         writers = Writers(self.lab, patterns)
         processes = writers.processes()
         nodes = sorted({each.node for each in processes["writer"]})
@@ -149,7 +156,10 @@ class Witnesses:
             if overlap := writers.overlaps.get("writer"):
                 self.note("overlap", text=f"writers at {overlap}")
         if self._workload.is_shared:
-            self._mounts(processes["writer"])
+            self._mounts(processes["writer"], self._workload.data)
+        if self._workload.second:
+            self._application(writers, processes["application"])
+            self._members({each.node for each in processes["member"]})
         # A new child has the server's command line for a moment.
         servers = {
             one for one in processes["server"] if "PPid:\t1\n" in _read(f"{one.entry}/status")
@@ -158,7 +168,22 @@ class Witnesses:
             self.note("exit", self.lab.node(gone.node).instance_id, str(gone.pid))
         self._servers = servers
 
-    def _mounts(self, writers: set[Process]) -> None:
+    def _application(self, writers: Writers, processes: set[Process]) -> None:
+        nodes = sorted({each.node for each in processes})
+        self._change("application", "", " ".join(nodes))
+        if len(nodes) > 1:
+            writers.sample()
+            if overlap := writers.overlaps.get("application"):
+                self.note("overlap", text=f"the application runs at {overlap}")
+        self._mounts(processes, application.DIRECTORY)
+
+    def _members(self, names: set[str]) -> None:
+        nodes = existing(self.lab)
+        self.members = {node.instance_id for node in nodes if node.hostname in names}
+        for node in nodes:
+            self._change("member", node.instance_id, "Pacemaker runs" * (node.hostname in names))
+
+    def _mounts(self, writers: set[Process], directory: str) -> None:
         """The nodes share a kernel, so the data would not show that two have mounted the volume."""
         having = [node for node in existing(self.lab) if self._volume_at(f"/proc/{node.leader}")]
         having = [node.hostname for node in having if self._volume_at(f"/proc/{node.leader}")]
@@ -168,13 +193,14 @@ class Witnesses:
         for each in writers:
             points = self._volume_at(each.entry)
             # Last: a process that has exited has no mounts.
-            if Path(self._workload.data) not in points and _read(f"{each.entry}/cmdline"):
+            if Path(directory) not in points and _read(f"{each.entry}/cmdline"):
                 self.note("no-mount", text=f"the service runs on {each.node} without its directory")
 
     def _volume_at(self, process: Path | str) -> set[Path]:
         """Return where a process has a shared volume, but for a restore's look at a new one."""
         table = _read(f"{process}/mountinfo").splitlines()
-        table = [line for line in table if " /run/muster-restore/" not in line]
+        others = (" /run/muster-restore/", f" {DATA_DIRECTORY}")  # the second is a node's own
+        table = [line for line in table if not any(each in line for each in others)]
         ours = "\n".join(line for line in table if re.search(r" - \w+ /dev/(nvme|disk/)", line))
         # Early in a boot, the leader still has the host's mounts.
         return {

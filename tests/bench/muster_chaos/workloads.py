@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 from xml.etree import ElementTree
 
+import application
 import archives
 import mariadb
 import postgresql
@@ -88,6 +89,7 @@ class Workload:
         process: the name of the service's processes.
         server: matches the command line of its main process.
         writer: matches that of a process that only one node may have.
+        second: the same for a second service, which no commit fence excuses; "" without one.
     """
 
     cluster: str
@@ -95,6 +97,7 @@ class Workload:
     process: str
     server: str
     writer: str
+    second = ""
     data = DATA_DIRECTORY
     is_shared = False
     size = _SIZE  # GiB of a volume, as last requested
@@ -339,7 +342,34 @@ class BusyPostgreSQL(PostgreSQL):
         return f"/{name}" in lab.aws("s3", "ls", "--recursive", _ARCHIVE, check=False).stdout
 
 
-WORKLOADS = {"unit": Unit, "mariadb": MariaDB, "postgresql": PostgreSQL}
+class TwoTiers(PostgreSQL):
+    """PostgreSQL beside an application on a shared disk, whose numbers count as negative ones."""
+
+    second = application.PROCESS
+
+    def _kind(self) -> Kind:
+        kind = super()._kind()
+        spec = kind.spec + application.SPEC
+        return replace(kind, name="chaos-two-tiers", spec=spec, files=application.FILES)
+
+    @contextmanager
+    def client(self, lab: Lab, folder: Path) -> Iterator[Commits]:
+        with application.storing(lab) as self._stored, super().client(lab, folder) as commits:
+            self._stored.wait_for_commits(1, timeout=120)
+            yield commits
+
+    def list_transactions(self) -> list[Row]:
+        return [Row(-row.number, row.at) for row in self._stored.acknowledged()]
+
+    def read(self, lab: Lab, holder: str) -> Reading | None:
+        reading, holders = super().read(lab, holder), application.list_holders(lab)
+        if reading is None or not holders:
+            return None
+        stored = (-number for number in application.read_numbers(lab, holders[0]))
+        return reading._replace(numbers=reading.numbers.union(stored))
+
+
+WORKLOADS = {"unit": Unit, "mariadb": MariaDB, "postgresql": PostgreSQL, "two-tiers": TwoTiers}
 
 
 def create_workload(setup: "Setup", upgrade: Path | None = None) -> Workload:

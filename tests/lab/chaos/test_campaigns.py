@@ -16,6 +16,7 @@ SERVICES = {
     "unit": create_setup("unit"),
     "mariadb": create_setup("mariadb"),
     "fallback": create_setup("unit", fallback=True),
+    "two-tiers": create_setup("two-tiers"),
 }
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.parametrize("seed", seeds(1))]

@@ -4,6 +4,7 @@ import shlex
 import shutil
 from pathlib import Path
 
+import application
 from debian_packages import downloaded
 from muster_chaos.actions.action import (
     HOLDER,
@@ -95,6 +96,9 @@ def _roll(t: Target) -> None:
 
 ACTIONS = {
     "move": work(f"{MOVE} $NODE", roles=OTHER),
+    "move-application": work(
+        f"muster move --timeout 300 {application.UNIT} $NODE", needs="two-tiers"
+    ),
     "standby": work(
         ask("muster standby $NODE"), unless_gone("muster unstandby $NODE"), claims="standby"
     ),
