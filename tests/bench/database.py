@@ -156,7 +156,7 @@ class Series:
                 self._settle()
                 stack.enter_context(pgbench.running(self._lab, cluster.hosts, cluster.login))
             for phase in phases:
-                primary, standby = self._settle()
+                primary, standby = self._arrange(scenario)
                 if scenario.pgbench:
                     pgbench.wait_for_load(self._lab, primary, cluster.login["dbname"])
                 busy = load()
@@ -169,6 +169,13 @@ class Series:
                 yield Result(side, name, rounded, *self._count(cluster.successor(primary)), busy)
                 if inf in seconds.values():
                     return
+
+    def _arrange(self, scenario: Scenario) -> tuple[Node, Node]:
+        nodes = self._settle()
+        if not (scenario.crashes and self._has_pacemaker):
+            return nodes
+        has_moved = self._cluster.place_application(*nodes, with_primary=scenario.hits_application)
+        return self._settle() if has_moved else nodes
 
     def _settle(self) -> tuple[Node, Node]:
         if self._crashed is not None:

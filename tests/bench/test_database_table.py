@@ -81,6 +81,7 @@ def test_steps_add_up_to_the_pause():
     [
         ("crash", "crash", "outage", 0.35),
         ("held-stop", "crash", "outage", 0.35),
+        ("both-tiers", "crash", "outage", 0.35),
         ("pgbench-crash", "pgbench-crash", "outage", 0.4),
         ("pgbench-held-stop", "pgbench-crash", "outage", 0.4),
         ("switchover", "switchover", "pause", 1.0),

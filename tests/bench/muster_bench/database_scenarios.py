@@ -11,12 +11,14 @@ class Scenario:
     """A crash of the primary or a switchover, and its conditions.
 
     Attributes:
+        hits_application: muster's application is on the node that crashes, instead of another.
         delay: the seconds that are added to each call to EC2.
         without_ec2: the scenario whose results stand for this one with Patroni, which calls no EC2.
     """
 
     crashes: bool = False
     holds_stop: bool = False
+    hits_application: bool = False
     pgbench: bool = False
     saturated: bool = False
     delay: float = 0.0
@@ -30,13 +32,16 @@ SCENARIOS = {
     "saturated": Scenario(saturated=True),
     "crash": Scenario(crashes=True),
     "held-stop": Scenario(crashes=True, holds_stop=True, without_ec2="crash"),
+    "both-tiers": Scenario(
+        crashes=True, holds_stop=True, hits_application=True, without_ec2="crash"
+    ),
     "pgbench-switchover": Scenario(pgbench=True),
     "pgbench-crash": Scenario(crashes=True, pgbench=True),
     "pgbench-held-stop": Scenario(
         crashes=True, holds_stop=True, pgbench=True, without_ec2="pgbench-crash"
     ),
 }
-USUAL = ("switchover", "crash", "held-stop", "pgbench-crash")
+USUAL = ("switchover", "crash", "held-stop", "both-tiers", "pgbench-crash")
 
 
 def measured_as(side: str, scenario: str) -> str | None:

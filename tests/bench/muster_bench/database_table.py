@@ -29,6 +29,9 @@ class Row(NamedTuple):
 ROWS = (
     Row("crash", "outage", "from the primary's crash to the next commit", 0.35, _LONGEST_OUTAGE),
     Row("held-stop", "outage", "the same if EC2's stop never ends", 0.35, _LONGEST_OUTAGE),
+    Row(
+        "both-tiers", "outage", "the same with the application on that node", 0.35, _LONGEST_OUTAGE
+    ),
     Row("pgbench-crash", "outage", "a crash under pgbench", 0.4),
     Row("pgbench-held-stop", "outage", "a crash under pgbench, if the stop never ends", 0.4),
     Row("switchover", "pause", "switchover: the pause between commits", 1.0),

@@ -1,11 +1,13 @@
-"""packaging/examples/postgresql.toml on three nodes, from user data alone."""
+"""packaging/examples/postgresql.toml and an application on three nodes, from user data alone."""
 
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
+import application
 from muster_bench.rounds import LIMIT
+from muster_demo.cluster import with_spec
 from muster_lab.client import CHECKOUT, Lab
 from muster_lab.views import Node
 from observe import said
@@ -41,6 +43,13 @@ class Mustered:
         said(database.lab, primary.instance_id, "crm_resource", "--wait")
         return primary, database.others(primary)[0]
 
+    def place_application(self, primary: Node, standby: Node, *, with_primary: bool) -> bool:
+        """Have the application run on the primary's node, or on another; True if it has moved."""
+        lab = self.database.lab
+        if (primary.hostname in application.list_holders(lab)) == with_primary:
+            return False
+        return application.move(lab, (primary if with_primary else standby).hostname)
+
     def switch_over(self, primary: Node, standby: Node) -> None:
         said(self.database.lab, primary.instance_id, "muster", "move", RESOURCE, standby.hostname)
 
@@ -64,8 +73,8 @@ def formed(lab: Lab, package: Path) -> Iterator[Mustered]:
         built = lab.prepare(package=package, extra=PACKAGES)
         lab.start(built)
         without_archive = EXAMPLE.read_text(encoding="utf-8").partition("options = ")[0]
-        database = Database(lab, built, without_archive)
-        database.launch(database.size)
+        database = Database(lab, built, without_archive + application.SPEC)
+        database.launch(database.size, with_spec(database.text, application.FILES).encode())
         lab.wait_boot()
         database.healthy(LIMIT)
         yield Mustered(database, database.login())
