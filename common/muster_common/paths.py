@@ -12,6 +12,7 @@ WATCHDOG_STATE, WATCHDOG_RUN = "/var/lib/muster-watchdog", "/run/muster-watchdog
 REMOTE_WITHDRAWN = "remote-withdrawn"  # a mark in `HELPER_STATE`
 GUARD_STAMP = "/run/muster-imds-guard/loaded"  # what the rules allow; absent while the unit is off
 CRM_MON_FILE = "/run/muster-watch/crm_mon.xml"
+PENDING_STOPS_FILE = "/run/muster-supervisor/pending-stops"  # the members that EC2 is stopping
 ALERT_PROGRAMS = "/usr/libexec/muster/muster-alert-"  # the kind follows
 
 COROSYNC_CONF = "/etc/corosync/corosync.conf"

@@ -47,9 +47,17 @@ class Vitals(NamedTuple):
 
 
 def find_due(
-    mode: Mode, vitals: Vitals, options: str, stamps: Mapping[Task, Stamp], now: float
+    mode: Mode,
+    vitals: Vitals,
+    options: str,
+    stamps: Mapping[Task, Stamp],
+    now: float,
+    stops: str = "",
 ) -> dict[Task, str]:
-    """Return the jobs to start, each with the subject of its next stamp."""
+    """Return the jobs to start, each with the subject of its next stamp.
+
+    `stops` changes with the members that EC2 is stopping, and so with their promotion scores.
+    """
     if mode is Mode.STOPPED:  # somebody else has started the server
         return {}
     if mode is Mode.NEW_PRIMARY and not vitals.is_in_recovery:  # the address needs the CPU first
@@ -57,7 +65,7 @@ def find_due(
     wanted = {Task.APPLY_SETTINGS: options, Task.KEEP_WAL: "t" if vitals.is_in_recovery else "f"}
     if not vitals.is_in_recovery:
         if mode.is_promoted:
-            wanted |= {Task.UPDATE_VOTERS: vitals.replication, Task.BACK_UP: ""}
+            wanted |= {Task.UPDATE_VOTERS: vitals.replication + stops, Task.BACK_UP: ""}
     elif mode is not Mode.FOLLOWING or vitals.replication != "streaming":
         wanted[Task.JOIN] = ""
     return {

@@ -15,6 +15,7 @@ from muster_agent.postgresql.jobs import Stamp, Task
 from muster_agent.postgresql.modes import Mode
 from muster_agent.postgresql.programs import Job
 from muster_agent.postgresql.runtime import Runtime
+from muster_common.paths import PENDING_STOPS_FILE
 from muster_common.postgresql.options import ELECTED, PROMOTED
 
 _CHANGING, _UNRESPONSIVE, _YIELDING = "changing", "unresponsive", "yielding"
@@ -36,6 +37,7 @@ class Memo(StrEnum):
     REMOVED = "removed"  # when unsafe settings were removed from the file of ALTER SYSTEM
     UNREPLICATED = "unreplicated"  # such a setting may have let commits pass without a standby
     ASYNCHRONOUS = "asynchronous"  # the asynchronous defaults that sessions may have
+    OFFERED = "offered"  # when a primary that EC2 is stopping has last given way
     LOG_READ = "log-read"  # until when the log was searched for clients without TLS
 
 
@@ -175,6 +177,12 @@ class Markers:
         """Make a job due after so many seconds, or once its subject changes."""
         until = self.runtime.monotonic() + pause
         (self.folder / task.stamp).write_text(f"{until} {subject}", "utf-8")
+
+    def read_pending_stops(self) -> str:
+        """Return the supervisor's text that changes with the members that EC2 is stopping."""
+        with suppress(OSError), open(PENDING_STOPS_FILE, encoding="utf-8") as file:
+            return file.read()
+        return ""
 
     def read_memo(self, memo: Memo) -> str:
         """Return the text; "" if there is none."""

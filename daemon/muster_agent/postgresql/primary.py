@@ -3,7 +3,7 @@
 import hashlib
 import math
 import secrets
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import replace
 from typing import Any
 
@@ -12,7 +12,7 @@ from muster_agent.postgresql.archive import archiving
 from muster_agent.postgresql.directory import storage
 from muster_agent.postgresql.election import inquiry, record_quorum, refusal
 from muster_agent.postgresql.markers import Memo
-from muster_agent.postgresql.pacemaker import REPLICA, Pacemaker, View, report
+from muster_agent.postgresql.pacemaker import REPLICA, SCORE, Pacemaker, View, report
 from muster_agent.postgresql.programs import USER, StepError, log
 from muster_agent.postgresql.replication import voting
 from muster_agent.postgresql.rules import Record, Voters
@@ -24,6 +24,7 @@ from muster_common.postgresql.options import secret_name
 _RELOAD = 1.0  # seconds for every server process to read a changed setting
 _BLOCKED = 10.0  # seconds without a standby after which blocked commits are reported
 _RESUMED = 8.0  # seconds with a standby after which that report ends
+_OFFER_PAUSE = 120.0  # seconds between two switchovers, in case the successor cannot be promoted
 # As a superuser it needs no grant, gets a reserved connection, and is out of CREATEROLE's reach.
 REPLICATION_ROLE = f"""SELECT 'CREATE ROLE {ROLE}' WHERE to_regrole('{ROLE}') IS NULL \\gexec
 SELECT format('REVOKE {ROLE} FROM %s CASCADE', member::regrole) FROM pg_auth_members
@@ -85,15 +86,50 @@ def update_voters(server: Server) -> bool:
     lags = {name: each.lag for name, each in standbys.items() if name in wanted.names}
     # One that admits no session is the last choice: it cannot catch up with another standby.
     lags |= {name: math.inf for name in lags if inquiry.is_closed(pacemaker, view, name)}
-    scores.rate_members(pacemaker, view, record, lags)
     # One that is catching up acknowledges nothing, and may be turned away a moment later.
     streaming = {name for name, each in standbys.items() if each.state == "streaming"}
+    ready = {
+        name for name in streaming & {*record.voters.names} if lags.get(name, math.inf) < math.inf
+    }
+    _rate(server, view, record, lags, ready)
     is_blocked = len(streaming & set(wanted.names)) < wanted.acks
     if is_reported := _has_lasted(server, is_blocked=is_blocked) and not record.is_new:
         problem = report("waiting", messages.COMMITS_BLOCKED)
     if pacemaker.attribute(view, server.node, REPLICA) != (problem or None):
         pacemaker.publish(REPLICA, problem or None)
     return record.voters == wanted and not is_blocked and not is_reported
+
+
+def _rate(
+    server: Server, view: View, record: Record, lags: Mapping[str, float], ready: Collection[str]
+) -> None:
+    """Set the scores. If its stop is pending, the primary gives way to a `ready` voter."""
+    pacemaker, stopping = server.pacemaker, scores.list_stopping(view)
+    successors = set(ready) - stopping
+    if server.node not in stopping or not successors or record.is_new:
+        scores.rate_members(pacemaker, view, record, lags)
+        return
+    scores.rate_standbys(pacemaker, view, record, lags)  # first: the prediction needs them
+    if pacemaker.attribute(view, server.node, SCORE) == scores.LAST_PRIMARY:
+        return
+    fitness = scores.Fitness.OFFERING if _may_offer(server, successors) else scores.Fitness.LEADING
+    scores.rate_self(pacemaker, fitness, view)
+
+
+def _may_offer(server: Server, successors: Collection[str]) -> bool:
+    """Return True if Pacemaker would promote one of these, and leave nothing stopped."""
+    now, last = server.runtime.monotonic(), server.markers.read_memo(Memo.OFFERED)
+    if last and now < float(last) + _OFFER_PAUSE:
+        return False
+    try:
+        if (successor := server.pacemaker.predict_successor()) not in successors:
+            return False
+    except StepError as failed:
+        log(f"{server.resource}: cannot predict a switchover: {failed}")
+        return False
+    log(f"{server.resource}: EC2 is stopping this node, so {successor} may take over")
+    server.markers.write_memo(Memo.OFFERED, str(now))
+    return True
 
 
 def _raise_floor(server: Server, record: Record) -> Record:

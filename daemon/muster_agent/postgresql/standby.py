@@ -15,7 +15,6 @@ from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.pacemaker import (
     HOLDING,
     OVERRIDE,
-    PRIMARY,
     REPLICA,
     SCORE,
     UNUSABLE,
@@ -212,7 +211,7 @@ class Standby:
 
     def _unreachable(self, view: View, record: Record, state: str) -> str:
         """Return the report of a node that is cut off from a primary that still serves, or ""."""
-        is_serving = self._pacemaker.attribute(view, record.primary, SCORE) == PRIMARY
+        is_serving = self._pacemaker.attribute(view, record.primary, SCORE) in scores.SERVING
         if self._silence is None or not is_serving or self._server.node in record.holders:
             return ""
         if self._is_early():

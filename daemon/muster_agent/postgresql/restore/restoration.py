@@ -14,11 +14,12 @@ from muster_agent.postgresql.directory import storage
 from muster_agent.postgresql.election import demotion, promotion
 from muster_agent.postgresql.jobs import Task
 from muster_agent.postgresql.markers import Memo
-from muster_agent.postgresql.pacemaker import NEVER, PRIMARY, SCORE, View
+from muster_agent.postgresql.pacemaker import NEVER, SCORE, View
 from muster_agent.postgresql.programs import StepError, log
 from muster_agent.postgresql.restore import latest, tail
 from muster_agent.postgresql.restore.copies import EXPECTED, INCOMING, NAMES, RestoredCopy
 from muster_agent.postgresql.rules import Record
+from muster_agent.postgresql.scores import SERVING
 from muster_agent.postgresql.server import Server, system_id
 from muster_agent.postgresql.settings import configuration, startup
 from muster_agent.postgresql.timelines import Replacement
@@ -130,7 +131,7 @@ def find_primary(server: Server, view: View) -> str | None:
     try:
         return record.primary if server.state(record.primary).is_primary else None
     except StepError:
-        is_leading = server.pacemaker.attribute(view, record.primary, SCORE) == PRIMARY
+        is_leading = server.pacemaker.attribute(view, record.primary, SCORE) in SERVING
         return record.primary if is_leading else None
 
 
