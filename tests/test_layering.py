@@ -96,7 +96,7 @@ LAYERS = {
         rules host view_doubt
         readers store duty
         takeover addresses retry units readiness observer disks
-        duties guard
+        duties guard pending_stop
         loop
         service
     """,

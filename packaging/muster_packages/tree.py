@@ -105,6 +105,7 @@ LAUNCHERS = {
     f"{STARTED}/muster-migrate": ("muster_helper.migration.__main__", [APPLICATION, LIBRARIES]),
     f"{STARTED}/muster-monitor": ("muster_monitor.__main__", [APPLICATION, LIBRARIES]),
     f"{STARTED}/muster-operate": ("muster.jobs.__main__", [APPLICATION, LIBRARIES]),
+    f"{STARTED}/muster-own-state": ("muster_agent.fence.own_state", [APPLICATION]),
     f"{STARTED}/muster-package-check": ("muster_supervisor.package_check", [APPLICATION]),
     f"{STARTED}/muster-rejoin": ("muster_supervisor.rejoin_delay", [APPLICATION]),
     f"{STARTED}/muster-supervisor": ("muster_supervisor.service", [APPLICATION]),

@@ -27,6 +27,7 @@ _FLAGS = {
 }
 _ATTRIBUTES = {
     Kind.LEAVE: (attributes.LEAVES, "true"),
+    Kind.STOP_PENDING: (attributes.STOP_PENDING, "stopping 1"),
     Kind.REBOOT: (attributes.REBOOTS, RebootMark(Stage.DRAINED, 1, "anna").text),
     Kind.EVENT: (attributes.REBOOTS, RebootMark.of_event("e-1", 1).at(Stage.DRAINED).text),
 }

@@ -78,6 +78,7 @@ PROGRAMS = {
     "usr/libexec/muster/muster-migrate",
     "usr/libexec/muster/muster-monitor",
     "usr/libexec/muster/muster-operate",
+    "usr/libexec/muster/muster-own-state",
     "usr/libexec/muster/muster-package-check",
     *SHELL_SCRIPTS,
     "usr/libexec/muster/muster-rejoin",

@@ -18,7 +18,7 @@ from muster_common.messages.message import Problem
 from muster_common.pacemaker import cib_reader, crm_mon, live
 from muster_common.pacemaker.placement import read_placement
 from muster_common.pacemaker.transition import Action
-from muster_common.safety import local_data, moves, only_copy
+from muster_common.safety import last_choice, local_data, moves, only_copy
 
 
 @dataclass(frozen=True)
@@ -222,6 +222,12 @@ def _simulated(cib: Element, move: Move, predicted: list[Action]) -> ClientError
         where = move.to or "another node"
         why = f"Pacemaker would not run it on {where}"
         return _refusal(why, cib, move, move.to, move.source, arrives=False)
+    if arrived in (stopping := last_choice.list_marked(cib)) and move.source not in stopping:
+        return ClientError(
+            f"{move.resource} was not moved",
+            why=f"it would run on {arrived}, which EC2 is stopping",
+            fix="choose another node, or wait until `muster status` no longer reports that stop",
+        )
     moved = moves.with_constraint(moved, move.constraint, None)
     if back := moves.rebound(subject, arrived, moved, pacemaker().pending):
         way = "back" if back == move.source else "on"
@@ -292,7 +298,7 @@ def _locations(
         applies = named & related or _matches(each.get("rsc-pattern"), related)
         if not applies or each.get("id") == move.constraint:
             continue
-        if _is_for_failures(each):
+        if _is_for_failures(each) or each.get("id") in last_choice.list_written(cib):
             continue
         node = each.get("node") or _only_node(each)
         scores = (one.get("score", "") for one in each.iter())

@@ -28,6 +28,7 @@ class Kind(StrEnum):
     START_OR_STOP = "start-or-stop"  # of Pacemaker on a member
     STANDBY = "standby"  # an online member
     REMOTE_AWAY = "remote-away"  # a remote node runs no resources
+    STOP_PENDING = "stop-pending"  # EC2 is stopping an online member
     LEAVE = "leave"
     REBOOT = "reboot"  # from the drain on
     EVENT = "event"  # the node is drained before EC2 interrupts it
@@ -58,6 +59,7 @@ _DESCRIPTIONS = {
     Kind.START_OR_STOP: "Pacemaker is starting or stopping on {node}",
     Kind.STANDBY: "{node} is on standby",
     Kind.REMOTE_AWAY: "the remote node {node} is offline or on standby",
+    Kind.STOP_PENDING: "EC2 is stopping {node}",
     Kind.LEAVE: "{node} is leaving",
     Kind.REBOOT: "{node} is drained for its reboot",
     Kind.EVENT: "{node} is drained for an EC2 event",
@@ -131,6 +133,7 @@ def _of_nodes(cluster: ClusterState) -> Iterator[Activity]:
     for node in (*cluster.nodes, *map(cluster.node, sorted(unlisted))):
         yield from (Activity(kind, node.name) for kind in _conditions(node))
     yield from (Activity(Kind.FENCE, name) for name in sorted(cluster.being_fenced))
+    yield from (Activity(Kind.STOP_PENDING, name) for name in cluster.stopping)
     yield from (Activity(Kind.LEAVE, name) for name in cluster.leaving)
     for name, mark in cluster.reboots.items():
         if mark.stage is not Stage.ASKED:

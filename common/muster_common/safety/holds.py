@@ -28,6 +28,7 @@ class Action(StrEnum):
     ABANDON_LAUNCH = "give up a new instance that has failed"
     DRAIN_FOR_EVENT = "move resources off a node before EC2 interrupts it"
     REPORT_DATA = "record that a service's files would stay behind"
+    END_PREFERENCE = "delete the preference for other nodes after a pending stop"
     GROW = "grow a file system to the size of its volume"
 
     DRAIN = "move resources off a node for its reboot"
@@ -55,8 +56,10 @@ _MEMBER_DOWN = (Kind.FENCE, Kind.OFFLINE, Kind.START_OR_STOP)
 _NO_VOTE_TO_SPARE = (*_MEMBER_DOWN, Kind.NO_QUORUM, Kind.LAST_VOTE)
 _NODE_AWAY = (*_NO_VOTE_TO_SPARE, Kind.STANDBY, Kind.REMOTE_AWAY)
 _TURN_TAKEN = (*_NODE_AWAY, Kind.REBOOT, Kind.EVENT, Kind.JOIN, Kind.UNHEARD, Kind.HANG)
-_OF_NODE = frozenset({*_MEMBER_DOWN, Kind.STANDBY, Kind.REMOTE_AWAY, Kind.REBOOT})
-_ABSENT = _OF_NODE | {Kind.EVENT, Kind.JOIN, Kind.UNHEARD}
+_OF_NODE = frozenset(
+    {*_MEMBER_DOWN, Kind.STANDBY, Kind.REMOTE_AWAY, Kind.REBOOT, Kind.STOP_PENDING}
+)
+_ABSENT = (_OF_NODE - {Kind.STOP_PENDING}) | {Kind.EVENT, Kind.JOIN, Kind.UNHEARD}
 
 # In each row, the first activity is the reason that is reported.
 REPAIRS: Mapping[Action, tuple[Kind, ...]] = {
@@ -76,28 +79,30 @@ REPAIRS: Mapping[Action, tuple[Kind, ...]] = {
     Action.ABANDON_LAUNCH: (Kind.MANUAL_MODE, Kind.MAINTENANCE, Kind.LAUNCH_PAUSE),
     Action.DRAIN_FOR_EVENT: _TURN_TAKEN,
     Action.REPORT_DATA: (Kind.NO_QUORUM, Kind.FENCE, Kind.HANG),  # it would restart a transition
+    Action.END_PREFERENCE: (Kind.NO_QUORUM, Kind.FENCE, Kind.HANG),  # so would this
     Action.GROW: (Kind.MAINTENANCE,),  # a service that lacks space may keep the cluster busy
 }
 """What answers a fault. These rows never contain `activity.MARKED`."""
 
 PLANNED: Mapping[Action, tuple[Kind, ...]] = {
-    Action.DRAIN: (*_TURN_TAKEN, Kind.DRILL, Kind.APPLY, Kind.RESTORE),
+    Action.DRAIN: (*_TURN_TAKEN, Kind.STOP_PENDING, Kind.DRILL, Kind.APPLY, Kind.RESTORE),
+    # Not for a pending stop: the drained node would still be on standby when that lands.
     Action.REBOOT: (*_NODE_AWAY, Kind.HANG, Kind.APPLY, Kind.RESTORE),
     Action.TAKE_OVER: (
-        *(Kind.MANUAL_MODE, Kind.MAINTENANCE, *_MEMBER_DOWN, Kind.LAST_VOTE),
+        *(Kind.MANUAL_MODE, Kind.MAINTENANCE, *_MEMBER_DOWN, Kind.LAST_VOTE, Kind.STOP_PENDING),
         *(Kind.STANDBY, Kind.LEAVE, Kind.HANG, Kind.DRILL, Kind.APPLY, Kind.RESTORE),
     ),
     Action.COMPLETE_LAUNCH: (Kind.UNPROMOTED,),  # the group then gives up an old member for good
     Action.DEPART: (*_MEMBER_DOWN, Kind.HANG, Kind.DRILL, Kind.APPLY, Kind.RESTORE),
     Action.FENCE_TEST: (
-        *(*_NO_VOTE_TO_SPARE, Kind.REMOTE_AWAY),
+        *(*_NO_VOTE_TO_SPARE, Kind.REMOTE_AWAY, Kind.STOP_PENDING),
         *(Kind.MAINTENANCE, Kind.HANG, Kind.APPLY, Kind.RESTORE),
     ),
     Action.DRILL_KILL: (Kind.NO_QUORUM, Kind.MAINTENANCE, Kind.FENCE, Kind.HANG),
     Action.DRILL_DATA: (Kind.NO_QUORUM, Kind.MAINTENANCE, Kind.FENCE, Kind.HANG),
     Action.RESTART_DATABASE: (
         *(Kind.MAINTENANCE, Kind.NO_QUORUM, *_MEMBER_DOWN, Kind.STANDBY, Kind.REBOOT),
-        *(Kind.LEAVE, Kind.ROLL, Kind.DRILL, Kind.APPLY, Kind.RESTORE),
+        *(Kind.STOP_PENDING, Kind.LEAVE, Kind.ROLL, Kind.DRILL, Kind.APPLY, Kind.RESTORE),
     ),
     Action.MIGRATE: (
         *(Kind.MAINTENANCE, Kind.NO_QUORUM, *_MEMBER_DOWN, Kind.HANG, Kind.REBOOT),

@@ -23,10 +23,11 @@ def main() -> int:
         if sys.argv[1] == "feed":
             return feeder.run(files)
         if sys.argv[1] == "prepare":
-            from muster_agent.watchdog import boot  # lazy imports: the feeder locks its memory
+            from muster_agent.fence import own_state  # lazy imports: the feeder locks its memory
+            from muster_agent.watchdog import boot
 
             boot.provide_device(files)
-            boot.await_fence(files, boot.read_own_state)
+            boot.await_fence(files, own_state.read)
             return 0
         return _change_promise(files, sys.argv[1])
     except MusterError as failed:

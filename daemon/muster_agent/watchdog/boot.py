@@ -3,17 +3,13 @@
 import time
 from collections.abc import Callable
 
-from muster_agent.ec2 import Ec2
-from muster_agent.fence.power import Instances
 from muster_agent.watchdog import device
 from muster_agent.watchdog.files import Files
-from muster_common import atomic_files, fence_options, lease
-from muster_common.aws.imds import Metadata
+from muster_common import atomic_files, lease
 from muster_common.corosync import timeouts
-from muster_common.errors import AgentError
 
 _ENDING = frozenset({"stopping", "shutting-down"})
-_API_TIMEOUT, _PAUSE = 12.0, 10.0  # seconds
+_PAUSE = 10.0  # seconds
 
 
 def provide_device(files: Files) -> None:
@@ -47,14 +43,3 @@ def await_fence(files: Files, read_state: Callable[[], str]) -> None:
             while files.promise.exists() and read_state() in {"", *_ENDING}:
                 time.sleep(_PAUSE)
     atomic_files.remove(files.in_use)
-
-
-def read_own_state() -> str:
-    """Return the state of this instance, "" if EC2 does not answer."""
-    metadata, options = Metadata(), fence_options.validate({"action": "monitor"})
-    try:
-        own = metadata.need("instance-id")
-        with Ec2(metadata, time.monotonic() + _API_TIMEOUT) as ec2:
-            return Instances(ec2, options).states(own).get(own, "")
-    except (AgentError, OSError):
-        return ""

@@ -16,7 +16,7 @@ from muster_supervisor.loop import DUTIES, Loop
 
 WATCHDOG = 60.0  # seconds; the unit's WatchdogSec
 # These nodes lack the files that some duties look at, and their Pacemaker always saves the CIB.
-# Nobody asks them for a log, and their Pacemaker never loses its status.
+# Nobody asks them for a log, and their Pacemaker never loses its status. Their stops are prompt.
 _OMITTED = {
     "readiness",
     "data",
@@ -27,6 +27,7 @@ _OMITTED = {
     "placeholders",
     "flush",
     "packages",
+    "pending stop",
 }
 _POLLS = {"address watch": 2.5, "backup": 30.0}  # seconds; their own would dominate a life's cost
 

@@ -62,6 +62,7 @@ from muster_supervisor.duties.data import DataWatch
 from muster_supervisor.duties.drill import DrillKill
 from muster_supervisor.duties.drill_data import DrillData
 from muster_supervisor.duties.growth import GrowthWatch, MountedVolume
+from muster_supervisor.pending_stop.duty import StopWatch
 from muster_supervisor.retry import failures
 from musterd.actions import migration
 from musterd.lifecycle.scaling_rules import Act
@@ -186,7 +187,13 @@ def grow(kind):
     return run.called
 
 
+def end_preference(kind):
+    seen, duty = observation(kind), StopWatch(ScriptedHost(Mock()))
+    return reaches(duty._tools, "cib", lambda: duty._clean_up(seen, seen.status))
+
+
 SUPERVISOR = {
+    Action.END_PREFERENCE: end_preference,
     Action.GROW: grow,
     Action.REPORT_DATA: report_data,
     Action.SAVE_CIB: save_cib,
@@ -428,6 +435,7 @@ FORBIDDEN = {
     Kind.EVENT: DRAINS,
     Kind.JOIN: DRAINS,
     Kind.UNHEARD: DRAINS,
+    Kind.STOP_PENDING: {Action.DRAIN, Action.FENCE_TEST, Action.TAKE_OVER, Action.RESTART_DATABASE},
     Kind.LEAVE: {Action.TAKE_OVER, Action.DRILL},
     Kind.UNPROMOTED: {Action.COMPLETE_LAUNCH},
     Kind.LAUNCH_PAUSE: {Action.ABANDON_LAUNCH},
@@ -456,8 +464,9 @@ for _kind in (  # every member must be seen to be upgraded, and nobody else may 
 for _kind in (Kind.NO_QUORUM, Kind.FENCE, Kind.START_OR_STOP, Kind.HANG, Kind.TRANSITION):
     FORBIDDEN[_kind] = {*FORBIDDEN[_kind], Action.SAVE_CIB}
 for _kind in (Kind.NO_QUORUM, Kind.FENCE, Kind.HANG):
-    FORBIDDEN[_kind] = {*FORBIDDEN[_kind], Action.REPORT_DATA}
+    FORBIDDEN[_kind] = {*FORBIDDEN[_kind], Action.REPORT_DATA, Action.END_PREFERENCE}
 FORBIDDEN[Kind.MAINTENANCE] -= {Action.REPORT_DATA}  # work by hand is when a mount goes wrong
+FORBIDDEN[Kind.MAINTENANCE] -= {Action.END_PREFERENCE}  # it moves nothing
 UNSEEN_BY_ROOT = {Kind.HANG, Kind.REMOTE_AWAY, Kind.JOIN, Kind.UNHEARD, Kind.MANUAL_MODE}
 
 

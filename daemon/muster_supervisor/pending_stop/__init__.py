@@ -1,0 +1,1 @@
+"""Keeps services off this node while EC2 is stopping it."""
