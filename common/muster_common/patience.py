@@ -60,7 +60,7 @@ LAUNCH_PAUSE = Period(300.0, floor=30.0)
 SUPERVISOR_TURN = Period(10.0, floor=5.0)  # from one observation to the next
 DATA_LOOK = Period(30.0, floor=10.0)  # at where the services write
 GUARD_LOOK = Period(60.0, floor=20.0)  # at who has asked the metadata service
-OWN_STATE_READ = Period(60.0, floor=30.0)  # whether EC2 is stopping it, without a sign of a fence
+OWN_STATE_READ = Period(120.0, floor=30.0)  # in EC2, without a sign of a fence; it starts Python
 RESTARTS_FORGOTTEN = Period(600.0, floor=120.0)  # without a fault; resets the pauses
 # Before a resource that is down is started again. The pause grows slowly, because a retry disturbs
 # nothing and each second of the pause may be one of an outage.

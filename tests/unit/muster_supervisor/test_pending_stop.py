@@ -102,12 +102,12 @@ def test_services_stay_during_a_fence_and_leave_if_it_fails(node):
 @pytest.mark.parametrize("silence", ["", None])
 def test_silence_of_ec2_changes_nothing(node, silence):
     assert not node.live(300, answer=silence).writes
-    assert node.live(61, answer="shutting-down").live(300, answer=silence).is_marked
+    assert node.live(121, answer="shutting-down").live(300, answer=silence).is_marked
     assert len(node.writes) == 1
 
 
 def test_one_stale_read_does_not_end_the_mark(node):
-    node.live(61, answer="stopping")
+    node.live(121, answer="stopping")
     node.regroup(1, 2, 3).live(1, answer="running").live(60, answer="stopping")
     assert len(node.writes) == 1
 
@@ -115,7 +115,7 @@ def test_one_stale_read_does_not_end_the_mark(node):
 def test_a_restarted_supervisor_deletes_a_mark_only_on_the_word_of_ec2(tmp_path):
     node = Node(tmp_path, 1000.0)
     assert node.live(100, answer="", marks={OWN: "stopping 1"}).is_marked
-    assert not node.live(61, answer="running").is_marked
+    assert not node.live(121, answer="running").is_marked
 
 
 def test_the_mark_precedes_the_rejoin_if_ec2_answers(node):
@@ -133,14 +133,14 @@ def test_a_stop_that_ec2_shows_late_is_noticed_soon(node):
 
 
 def test_a_mark_that_the_cib_has_lost_returns_with_another_value(node):
-    node.live(70, answer="stopping")
+    node.live(130, answer="stopping")
     assert node.regroup(1, 2, 3).live(1, marks={}).is_marked
     assert len(set(node.writes)) == 2
 
 
 def test_a_survivor_does_not_ask_during_the_failover_and_rarely_at_rest(node):
     assert node.regroup(1, 2).live(50).reads == [1000]
-    assert len(node.live(600).reads) == 11
+    assert len(node.live(600).reads) == 6
 
 
 def test_the_primary_learns_of_a_mark_soon_after_the_join(node, tmp_path):
