@@ -14,7 +14,7 @@ MOVE_SWITCH      meta          administrator      supervisor                    
 LOG_FILES        meta          administrator      client                        by its writer
 BAN_PREFIX       constraint    supervisor         supervisor, musterd, helper   by its writer
 ONLY_COPY        constraint    supervisor         Pacemaker, all                with the finding
-FENCE_HOLD       constraint    fence agent        Pacemaker, all                once the node is off
+FENCE_HOLD       constraint    fence agent        Pacemaker, all                node is off or back
 STOP_PENDING     constraint    supervisor         Pacemaker                     with the attribute
 DATA_LEDGER      property      data agent, helper all                           never
 HELD_SERVICES    property      supervisor, client supervisor                    never
@@ -40,7 +40,7 @@ SCORE_PREFIX     permanent     database           Pacemaker, all                
 TAKEOVER         permanent     helper             helper, musterd               with the node
 
 ASSUMED          transient     watchdog's fence   musterd, helper
-COMMITS_FENCED   transient     fence agent        musterd, helper, client
+COMMITS_FENCED   transient     fence agent        all
 DISK_STANDBY     transient     supervisor         supervisor                    when disks work
 DRILL_KILL       transient     client, supervisor client, supervisor            after the kill
 FENCE_ERROR      transient     fence agent        musterd                       when fencing works
