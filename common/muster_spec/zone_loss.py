@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from muster_common.messages.cloud import zone_loss as messages
+from muster_common.messages.cluster.fence_holds import OTHERS_WAIT_FOR_ZONE
 from muster_common.messages.message import Problem, Problems, Severity, abbreviate
 from muster_common.model.api_path import ApiPath, unknown
 from muster_common.pacemaker.values import is_false
@@ -69,6 +70,7 @@ class Layout:
         allowed: resource -> the nodes on which it may run.
         doubts_balancer: the load balancer's settings are wrong, or could not be read.
         commit_obstacles: why the running configuration allows no fence of commits.
+        waiting: some of its resources that wait for EC2 after such a fence.
     """
 
     hosts: tuple[Host, ...] = ()
@@ -76,6 +78,7 @@ class Layout:
     allowed: Mapping[str, Set[str]] | None = None
     doubts_balancer: bool = False
     commit_obstacles: tuple[str, ...] = ()
+    waiting: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -137,6 +140,14 @@ def warnings(spec: Spec, found: tuple[Verdict, ...]) -> Problems:
 def find_commit_obstacles(spec: Spec, layout: Layout) -> tuple[str, ...]:
     """Return why the spec, or else the running cluster, allows no fence of commits."""
     return commits.obstacles(spec) or layout.commit_obstacles
+
+
+def name_waiting(spec: Spec, layout: Layout) -> str:
+    """Return the resources that wait for EC2 after a fence of commits, the spec's own first."""
+    names = {*commits.list_waiting(spec), *layout.waiting}
+    own = [each.id for each in spec.resource if each.id in names]
+    clones = {resource_ids.clones(spec).get(each) for each in own}
+    return abbreviate([*own, *sorted(names - {*own} - clones)])
 
 
 def list_foreign_agents(spec: Spec) -> list[str]:
@@ -278,5 +289,7 @@ def _fallback(spec: Spec, layout: Layout, zone: str) -> Iterator[Problem]:
             yield messages.UNARMED(nodes=unarmed)
     elif foreign := list_foreign_agents(spec):
         yield messages.FENCE_UNKNOWN(agents=", ".join(foreign))
-    elif find_commit_obstacles(spec, layout):
+    elif find_commit_obstacles(spec, layout) or commits.list_further_databases(spec):
         yield messages.NO_FALLBACK()
+    elif waiting := name_waiting(spec, layout):
+        yield OTHERS_WAIT_FOR_ZONE(resources=waiting)

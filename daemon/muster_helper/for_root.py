@@ -13,13 +13,15 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from muster_common.messages.cluster.fence_holds import WORK_WAITS
 from muster_common.pacemaker.live import Tools
 from muster_common.records import data_ledger
+from muster_common.safety import fence_holds
 from muster_common.safety.activity import Kind
 from muster_common.safety.last_copy import Request
 from muster_common.safety.marks import Mark
 from muster_helper.checks import last_copy
-from muster_helper.checks.guards import malformed, unless_running
+from muster_helper.checks.guards import malformed, refuse, unless_running
 from muster_helper.checks.node_state import NodeState, state_of
 from muster_helper.checks.snapshot import Snapshot
 from muster_helper.cluster import cib, stonith_device
@@ -135,6 +137,9 @@ def _surplus(host: Host) -> list[dict[str, str]]:
     inputs = preview.inputs_of(live, settings.spec, tags, settings.digest)
     offline = replace(host, instances=lambda ids, _region: dict.fromkeys(ids, Described()))
     differences = compare(offline, CompareParams(inputs, ())).differences
+    held = fence_holds.list_held(found.cib)
+    for each in (each for each in differences if each.kind and each.id in held):
+        refuse(WORK_WAITS(action=f"delete {each.id}", node=held[each.id]))
     of_data = {name: {"role": "data"} for name in data_ledger.read_bindings(found.cib)}
     return [
         {"kind": each.kind, "id": each.id, **of_data.get(each.id, {})}

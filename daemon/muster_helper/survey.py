@@ -21,7 +21,7 @@ from muster_common.messages.host import (
 from muster_common.messages.message import Problem
 from muster_common.model.reports.readiness import ClusterFile
 from muster_common.pacemaker.live import query_version
-from muster_common.safety import commit_fence, local_data
+from muster_common.safety import commit_fence, fence_holds, local_data
 from muster_helper.bootstrap import full_restart
 from muster_helper.bootstrap.authorize_pcs import outdated_remotes, trusted
 from muster_helper.bootstrap.build_cib import kept
@@ -178,6 +178,7 @@ def _with_cluster(facts: NodeFacts, found: Snapshot, identity: Identity, spec: S
         health_checks=health_checks.kinds(live),
         local_data=_list_local_data(live, nodes),
         commit_obstacles=tuple(each[:SENTENCE] for each in commit_fence.obstacles(live)),
+        waiting=tuple(each[:SENTENCE] for each in sorted(fence_holds.list_waiting(live))[:MANY]),
         leaving=tuple(sorted(cib.leaving(live) & nodes)),
         moves=tuple(
             MOVE_PREFERS(resource=resource, node=node, constraint=constraint)

@@ -16,10 +16,12 @@ from xml.etree.ElementTree import Element, SubElement
 
 from muster.backup import differences as diff
 from muster.errors import ClientError
+from muster_common.messages.cluster.fence_holds import WORK_WAITS
 from muster_common.messages.stores.data import RESTORE_ABANDONS
 from muster_common.pacemaker import lasting, runtime
 from muster_common.records import data_ledger, volume_switches
 from muster_common.redaction import redact_value
+from muster_common.safety import fence_holds
 
 SECTIONS = (
     *("crm_config", "resources", "constraints", "rsc_defaults", "op_defaults"),
@@ -89,6 +91,13 @@ def require_data_kept(running: Element, wanted: Element) -> None:
         if each not in lost_already:
             problem = RESTORE_ABANDONS(users=", ".join(each.users), directory=each.entry.directory)
             raise ClientError(problem.what, why=problem.why, fix=problem.fix)
+
+
+def require_fence_holds_kept(running: Element, wanted: Element) -> None:
+    """Raise ClientError if a lost node's service could start without the proof that it is off."""
+    if hold := fence_holds.find_evaded(running, wanted):
+        problem = WORK_WAITS(action="add resources, or remove held ones,", node=hold.target)
+        raise ClientError(problem.what, why=problem.why, fix=problem.fix)
 
 
 def differences(running: Element, wanted: Element) -> list[str]:

@@ -56,6 +56,7 @@ def run(options: argparse.Namespace, context: Context) -> int:
     another = contents.is_of_another_cluster(backup)
     wanted = merging.added(running, kept) if another else merging.merged(running, kept)
     merging.require_data_kept(running, wanted)
+    merging.require_fence_holds_kept(running, wanted)
     lines, left_out = merging.differences(running, wanted), merging.left_out(wanted, kept)
     same = "lacks nothing of the backup" if another else "is configured like the backup"
     context.say(*(lines or ["nothing is restored" if left_out else f"the cluster {same}"]))

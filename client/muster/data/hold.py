@@ -10,8 +10,8 @@ from muster.cluster import under_way
 from muster.cluster.programs import pacemaker
 from muster.errors import ClientError
 from muster_api.json_fields import Document
-from muster_common.pacemaker import cluster_state, live
-from muster_common.safety import activity
+from muster_common.pacemaker import cluster_state, crm_mon, live
+from muster_common.safety import activity, fence_holds
 from muster_common.safety.holds import Action
 from muster_common.safety.marks import Mark
 
@@ -22,6 +22,8 @@ def require_calm(action: Action = Action.RESTORE) -> None:
     """Raise ClientError if a restore, or its cleanup, has to wait."""
     status = pacemaker().status(fence_history=True)
     under_way.require_no_hold(action, activity.of_status(status))
+    # That node may still write to a store.
+    under_way.require_no_fence_hold(action, fence_holds.list_targets(crm_mon.tickets(status)))
 
 
 def describe_members() -> Document:

@@ -17,6 +17,7 @@ from muster_common.messages.cluster.running import (
 from muster_common.messages.message import Problem, Problems
 from muster_common.model.cluster import ClusterState
 from muster_common.model.placement import ResourceState
+from muster_common.pacemaker.attributes import FENCE_HOLD
 from muster_common.pacemaker.runtime import OF_MOVES
 from muster_common.safety import activity, holds
 from muster_common.safety.activity import Activity, Kind
@@ -48,7 +49,8 @@ class Snapshot:
 def snapshot(state: ClusterState, cib: Element) -> Snapshot:
     """Return the cluster as it is."""
     constraints = (each.get("id", "") for each in cib.iterfind("configuration/constraints/*"))
-    return Snapshot(services.locate(state), _instances(state), frozenset(constraints))
+    lasting = frozenset(each for each in constraints if not each.startswith(FENCE_HOLD))
+    return Snapshot(services.locate(state), _instances(state), lasting)
 
 
 def is_taken_over(state: ClusterState) -> bool:

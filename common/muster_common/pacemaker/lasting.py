@@ -10,7 +10,7 @@ _SETS = frozenset({"cluster_property_set", "instance_attributes", "meta_attribut
 
 
 def is_state_constraint(constraint: Element) -> bool:
-    """Return True for a ban that software sets and removes, such as DRBD's of an outdated copy."""
+    """Return True for a constraint that software sets and removes, such as DRBD's ban."""
     return constraint.get("id", "").startswith(runtime.STATE_BANS)
 
 

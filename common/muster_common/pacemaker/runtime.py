@@ -8,12 +8,12 @@ import re
 from collections.abc import Sequence
 from xml.etree.ElementTree import Element
 
-from muster_common.pacemaker.attributes import BAN_PREFIX, ONLY_COPY
+from muster_common.pacemaker.attributes import BAN_PREFIX, FENCE_HOLD, ONLY_COPY, STOP_PENDING
 from muster_common.pacemaker.values import FALSE, TRUE
 
 OF_MOVES = ("cli-ban-", "cli-prefer-")  # ids of the constraints that `ban` and `move` leave
 # DRBD's fence handler bans an outdated peer until it has resynchronized.
-STATE_BANS = ("drbd-fence-by-handler-", BAN_PREFIX, ONLY_COPY)
+STATE_BANS = ("drbd-fence-by-handler-", BAN_PREFIX, ONLY_COPY, FENCE_HOLD, STOP_PENDING)
 OF_PACEMAKER = frozenset(
     {
         *("cluster-infrastructure", "cluster-name", "dc-version", "have-watchdog"),

@@ -1,17 +1,22 @@
 """Where a fence may end once its target can commit nothing, before EC2 has stopped it (ADR 94)."""
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import NamedTuple
 from xml.etree.ElementTree import Element
 
 from muster_common.pacemaker import cib_reader
-from muster_common.pacemaker.values import is_false
+from muster_common.pacemaker.values import is_false, is_true
 
 _GUARDED_MARK = 6  # under a lower one, a member that is not upgraded votes without the guard
 SWITCH = "wait_for_stop"  # the option of fence_muster that turns it off
 AGENT = "fence_muster"
 _DEVICES = frozenset({AGENT, "fence_muster_watchdog"})
-_DATABASE, _ADDRESSES = "postgresql", frozenset({"awsaddress", "balancer"})
+_DATABASE = "postgresql"
+# A lost node can take one of these back only by an action that the holder's monitor undoes.
+_ADDRESSES = frozenset({"muster:awsaddress", "muster:balancer", "heartbeat:aws-vpc-route53"})
+# These release the locks of a node as soon as Pacemaker reports its fence.
+_LOCK_MANAGERS = frozenset({"controld", "dlm", "dlm.service", "o2cb", "lvmlockd", "clvm"})
+_CLUSTER_FILE_SYSTEMS = frozenset({"gfs2", "ocfs2"})
 _POLICIES = frozenset({"", "stop", "demote", "suicide", "fence"})  # no-quorum-policy
 _MIN_MEMBERS = 3
 _PRIMITIVES = "configuration/resources//primitive"
@@ -25,18 +30,21 @@ class Setup(NamedTuple):
 
     Attributes:
         switches: the values of `SWITCH`. Like the next four, each that may come into force.
-        others: the resources beside one database and the addresses that are placed with it.
+            All but the policies are those of the database and its addresses.
+        lockers: the resources for which `shares_locks` holds.
     """
 
     size: int
     has_database: bool
+    has_remotes: bool
+    has_notifications: bool
     fence_agents: Collection[str]
     switches: Collection[str]
     min_copies: Collection[str]
     policies: Collection[str]
     requires: Collection[str]
     recoveries: Collection[str]
-    others: Collection[str]
+    lockers: Collection[str]
 
     def find_obstacles(self) -> Iterator[str]:
         """Yield why a fence must wait for EC2."""
@@ -45,20 +53,33 @@ class Setup(NamedTuple):
             return
         if self.size < _MIN_MEMBERS:
             yield "the cluster has fewer than three members"
+        if self.has_remotes:
+            yield "the cluster has remote nodes"
+        if any(each.lstrip("0") == "1" for each in self.min_copies):
+            yield "min_copies is 1"
+        yield from self._find_changed_defaults()
+
+    def _find_changed_defaults(self) -> Iterator[str]:
         if AGENT not in self.fence_agents or not _DEVICES.issuperset(self.fence_agents):
             yield f"a fence device has another agent than {AGENT}"
         if not all(is_false(each) for each in self.switches if each):
             yield f"{SWITCH} is set"
-        if any(each.lstrip("0") == "1" for each in self.min_copies):
-            yield "min_copies is 1"
         if any(each.lower() not in _POLICIES for each in self.policies):
             yield "no-quorum-policy keeps the primary running"
         if any(each.lower() in {"nothing", "quorum"} for each in self.requires):
-            yield "a resource requires no fencing"
+            yield "the database or its address requires no fencing"
         if any(each.lower() in {"block", "stop_only"} for each in self.recoveries):
             yield "multiple-active would not recover an address"
-        if self.others:
-            yield f"the nodes also run {', '.join(sorted(self.others))}"
+        if not self.has_notifications:
+            yield "the database's clone does not set notify=true"
+        if self.lockers:
+            yield f"{min(self.lockers)} takes every fence as proof that the node is off"
+
+
+def shares_locks(agent_type: str, options: Mapping[str, object]) -> bool:
+    """Return True for a cluster lock manager, or a file system that uses one."""
+    names = {agent_type, options.get("unit")}
+    return bool(names & _LOCK_MANAGERS) or options.get("fstype") in _CLUSTER_FILE_SYSTEMS
 
 
 def find_database(cib: Element) -> Element | None:
@@ -68,21 +89,34 @@ def find_database(cib: Element) -> Element | None:
 
 def obstacles(cib: Element) -> tuple[str, ...]:
     """Return why a fence must wait for EC2. Administrators can change what the spec says."""
+    database, own = find_database(cib), _list_own(cib)
+    tops = [x for x in cib.iterfind("configuration/resources/*") if not {*x}.isdisjoint(own)]
+    defaults = cib.findall("configuration/rsc_defaults")
+    agents = {each: _read_agent(cib, each) for each in cib.iterfind(_PRIMITIVES)}
+    everywhere = cib.findall("configuration")
 
-    def values(name: str, below: str = "configuration") -> list[str]:
-        return [each.get("value", "") for each in cib.iterfind(f"{below}//nvpair[@name='{name}']")]
+    def values(name: str, owners: Iterable[Element], below: str = "*") -> list[str]:
+        path = f"{below}/nvpair[@name='{name}']"
+        return [each.get("value", "") for owner in owners for each in owner.iterfind(path)]
 
-    devices = cib.iterfind(f"{_PRIMITIVES}[@class='stonith']")
+    clone = [each for each in tops if each.tag != "group" and database in each]
+    notifications = values("notify", clone) or values("notify", defaults)
     setup = Setup(
         size=len(cib_reader.node_names(cib)),
-        has_database=find_database(cib) is not None,
-        fence_agents=[each.get("type", "") for each in devices],
-        switches=values(SWITCH),
-        min_copies=values("min_copies"),
-        policies=values("no-quorum-policy"),
-        requires=values("requires"),
-        recoveries=values("multiple-active"),
-        others=_list_others(cib),
+        has_database=database is not None,
+        has_remotes=("ocf", "pacemaker", "remote") in agents.values(),
+        has_notifications=bool(clone and notifications) and all(map(is_true, notifications)),
+        fence_agents=[name for standard, _, name in agents.values() if standard == "stonith"],
+        switches=values(SWITCH, everywhere, ".//*"),
+        min_copies=values("min_copies", own),
+        policies=values("no-quorum-policy", everywhere, "crm_config/*"),
+        requires=values("requires", (*own, *tops, *defaults)),
+        recoveries=values("multiple-active", (*own, *tops, *defaults)),
+        lockers=[
+            each.get("id", "")
+            for each, (_, _, name) in agents.items()
+            if shares_locks(name, cib_reader.pairs(each, "instance_attributes"))
+        ],
     )
     found = tuple(setup.find_obstacles())
     if setup.has_database and cib_reader.stored_mark(cib) < _GUARDED_MARK:
@@ -184,10 +218,6 @@ def _list_own(cib: Element) -> list[Element]:
     ]
 
 
-def _list_others(cib: Element) -> set[str]:
-    return {each.get("id", "") for each in cib.iterfind(_PRIMITIVES)} - list_covered(cib)
-
-
 def _read_agent(cib: Element, primitive: Element) -> tuple[str, str, str]:
     if template := primitive.get("template"):
         found = cib.find(f"configuration/resources/template[@id='{template}']")
@@ -196,7 +226,7 @@ def _read_agent(cib: Element, primitive: Element) -> tuple[str, str, str]:
 
 
 def _is_address(primitive: Element) -> bool:
-    return primitive.get("provider") == "muster" and primitive.get("type") in _ADDRESSES
+    return f"{primitive.get('provider')}:{primitive.get('type')}" in _ADDRESSES
 
 
 def _read_last_result(history: Element) -> tuple[str, str] | None:

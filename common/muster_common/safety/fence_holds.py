@@ -8,21 +8,24 @@ A node's history cannot prove that it does not run a resource: it may have begun
 recording it. The only proof is that the resource is active on members that are present.
 """
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable
 from typing import NamedTuple
 from xml.etree.ElementTree import Element, SubElement
 
 from muster_common.pacemaker import cib_reader, live
+from muster_common.pacemaker.attributes import FALLBACK, FENCE_HOLD
 from muster_common.pacemaker.placeholder import PLACEHOLDER
 from muster_common.pacemaker.values import is_false
 from muster_common.safety import commit_fence
 
-FENCE_HOLD = "muster-fence-hold-"
 _CONSTRAINTS = "configuration/constraints"
 _ENGINES = frozenset({"docker", "podman", "rkt"})
-_INACTIVE = frozenset({("stop", "0"), ("monitor", "7")})
+# Pacemaker takes a probe that finds no software or configuration for a stopped resource.
+_INACTIVE = frozenset({("stop", "0"), ("monitor", "7"), ("monitor", "5"), ("monitor", "2")})
 _PROMOTED = frozenset({("promote", "0"), ("monitor", "8")})
 _ACTIVE = commit_fence.RUNNING | {("migrate_from", "0")}
+
+Meta = Collection[tuple[str, str]]  # each name with every value that may be in force
 
 
 class Hold(NamedTuple):
@@ -30,7 +33,7 @@ class Hold(NamedTuple):
 
     Attributes:
         token: identifies the fence that has written it last.
-        since: the time of that write, in seconds since 1970.
+        since: when that fence began, in seconds since 1970.
         resources: primitives, clones and bundles.
     """
 
@@ -54,15 +57,19 @@ def read(cib: Element) -> dict[str, Hold]:
     """Return the holds in a CIB, by their targets."""
     holds = {}
     for each in cib.iterfind(f"{_CONSTRAINTS}/rsc_ticket"):
-        found = parse_ticket(each.get("ticket", ""))
+        found = _parse_ticket(each.get("ticket", ""))
         if found is not None and each.get("id") == found.constraint:
             names = frozenset(x.get("id", "") for x in each.iterfind("resource_set/resource_ref"))
             holds[found.target] = found._replace(resources=names)
     return holds
 
 
-def parse_ticket(name: str) -> Hold | None:
-    """Return the hold that a ticket belongs to, without its resources."""
+def list_targets(tickets: Iterable[str]) -> list[str]:
+    """Return the nodes that have a hold, from the tickets that crm_mon shows."""
+    return sorted(each.target for each in map(_parse_ticket, tickets) if each is not None)
+
+
+def _parse_ticket(name: str) -> Hold | None:
     rest, _, token = name.rpartition("_")
     constraint, _, since = rest.rpartition("_")
     if not (constraint.startswith(FENCE_HOLD) and since.isdecimal()):
@@ -91,20 +98,45 @@ def list_unheld(cib: Element, target: str, present: Collection[str]) -> frozense
     """
     history, covered = _History(cib, target, present), commit_fence.list_covered(cib)
     names, known = set(), set(covered)
-    for each in cib.iterfind("configuration/resources/*"):
-        for resource in each.findall("primitive") if each.tag == "group" else (each,):
+    for top in cib.iterfind("configuration/resources/*[@id]"):
+        is_placed = False  # an earlier member of its group runs on a present node
+        for resource in top.findall("primitive") if top.tag == "group" else (top,):
             known |= (own := _list_history_ids(resource))
-            if not own <= covered and not history.rules_out(resource):
+            is_absent = own.isdisjoint(history.on_target)
+            is_placed = (is_placed and is_absent and _is_chain(top)) or history.rules_out(resource)
+            if not (is_placed or own <= covered):
                 names.add(resource.get("id", ""))
     names |= {name for name in history.on_target - known if not name.startswith(PLACEHOLDER)}
     own_hold = read(cib).get(target)
     return frozenset(names - own_hold.resources if own_hold else names)
 
 
+def list_waiting(cib: Element) -> frozenset[str]:
+    """Return the resources that would be held if their node were lost."""
+    return list_unheld(cib, "", ())
+
+
+def is_plain_clone(meta: Meta, nodes: int) -> bool:
+    """Return True if a clone runs alike on all nodes, so that none takes over from another."""
+    return _is_everywhere(meta, nodes) and not _may_be_on(meta, "promotable")
+
+
+def find_evaded(before: Element, after: Element) -> Hold | None:
+    """Return a hold that a change of the configuration could defeat.
+
+    A hold names its resources, so it does not cover the same service under a new id.
+    """
+    old, new = (
+        {each.get("id") for each in cib.iterfind("configuration/resources//primitive")}
+        for cib in (before, after)
+    )
+    is_extended = bool(new - old - commit_fence.list_covered(after))
+    later = read(after)
+    return next((x for x in read(before).values() if is_extended or later.get(x.target) != x), None)
+
+
 def find_obstacle(cib: Element, unheld: Collection[str]) -> str:
     """Return why a fence must wait instead of holding these resources; "" if it need not."""
-    from muster_common.pacemaker.attributes import FALLBACK
-
     configured = {each.get("id"): each for each in cib.iterfind("configuration/resources//*[@id]")}
     for name in sorted(unheld):
         if name not in configured:  # it could return under another id
@@ -130,7 +162,7 @@ def hold(
         target: the lost node.
         resources: to add. Only a node that has a hold may have none.
         token: letters and digits that no other fence uses.
-        now: seconds since 1970.
+        now: when the fence began, in seconds since 1970.
     """
     wanted, earlier = Hold(target, token, int(now)), read(cib).get(target)
     epoch = int(cib.get("admin_epoch", "0"))
@@ -173,40 +205,26 @@ class _History:
         names = _list_history_ids(resource)
         if resource.tag == "primitive":
             return self._runs_elsewhere(names, 1)
-        if resource.tag != "clone":
-            return self._runs_elsewhere(names, 1) and resource.find("primitive") is None
-
-        def read_numbers(default: int, *keys: str) -> list[float]:
-            values = list(self._read_meta(resource, keys))
-            return [int(x) if x.isdecimal() else float("inf") for x in values] or [default]
-
+        if resource.tag == "bundle":  # its primitive's history is that of a guest node
+            inner = {each.get("id", "") for each in resource.iter("primitive")}
+            return self._runs_elsewhere(names - inner, 1)
+        owners = (resource, *self._cib.iterfind("configuration/rsc_defaults"))
+        # Pacemaker 2.1 reads a clone's instance attributes as meta attributes too.
+        pairs = (each for owner in owners for each in owner.iterfind("*/nvpair"))
+        meta = [(each.get("name", ""), each.get("value", "")) for each in pairs]
         nodes = len(cib_reader.node_names(self._cib))
-        limits = read_numbers(nodes, "clone-max")
-        is_unique = self._may_be_on(resource, "globally-unique")
-        is_everywhere = min(limits) >= nodes and max(read_numbers(1, "clone-node-max")) <= 1
-        if (is_unique or not is_everywhere) and not self._runs_elsewhere(names, max(limits)):
+        instances = max(_read_numbers(meta, ("clone-max",), nodes))
+        if not (_is_everywhere(meta, nodes) or self._runs_elsewhere(names, instances)):
             return False
-        if not self._may_be_on(resource, "promotable"):
+        if resource.tag == "clone" and not _may_be_on(meta, "promotable"):
             return True
-        primaries = max(read_numbers(1, "promoted-max", "master-max"))
+        primaries = max(_read_numbers(meta, ("promoted-max", "master-max"), 1))
         is_complete = all(self._promoted.count(name) >= primaries for name in names)
         return is_complete and names.isdisjoint(self._promoted_on_target)
 
     def _runs_elsewhere(self, names: set[str], instances: float) -> bool:
         is_complete = all(self._active.count(name) >= instances for name in names)
         return is_complete and names.isdisjoint(self.on_target)
-
-    def _may_be_on(self, clone: Element, key: str) -> bool:
-        return not all(map(is_false, self._read_meta(clone, (key,))))
-
-    def _read_meta(self, clone: Element, keys: Collection[str]) -> Iterator[str]:
-        """Yield every value that may be in force."""
-        for owner in (clone, *self._cib.iterfind("configuration/rsc_defaults")):
-            pairs = owner.iterfind("meta_attributes/nvpair")
-            yield from (each.get("value", "") for each in pairs if each.get("name") in keys)
-        # Pacemaker 2.1 reads these as instance attributes too, and pcs can write references.
-        pairs = clone.iterfind("instance_attributes/nvpair")
-        yield from (each.get("value", "") for each in pairs if each.get("name") in keys)
 
     def _note_lost(self, history: Element) -> None:
         name, (pending, last) = _strip_instance(history), commit_fence.read_actions(history)
@@ -225,6 +243,27 @@ class _History:
             self._promoted.append(name)
 
 
+def _is_everywhere(meta: Meta, nodes: int) -> bool:
+    is_limited = min(_read_numbers(meta, ("clone-max",), nodes)) < nodes
+    is_stacked = max(_read_numbers(meta, ("clone-node-max",), 1)) > 1
+    return not (is_limited or is_stacked or _may_be_on(meta, "globally-unique"))
+
+
+def _may_be_on(meta: Meta, key: str) -> bool:
+    return not all(is_false(value) for name, value in meta if name == key)
+
+
+def _read_numbers(meta: Meta, keys: Collection[str], default: int) -> Iterable[float]:
+    values = (value for name, value in meta if name in keys)
+    return [int(each) if each.isdecimal() else float("inf") for each in values] or [default]
+
+
+def _is_chain(group: Element) -> bool:
+    """Return True if each member starts only after the previous one, and on its node."""
+    pairs = group.iterfind("meta_attributes/nvpair")
+    return not any(each.get("name") in {"ordered", "collocated"} for each in pairs)
+
+
 def _strip_instance(history: Element) -> str:
     return history.get("id", "").partition(":")[0]
 
@@ -235,4 +274,6 @@ def _list_history_ids(resource: Element) -> set[str]:
         count = engine.get("replicas") or engine.get("promoted-max", "")
         replicas = range(max(int(count), 1) if count.isdecimal() else 1)
         names |= {f"{resource.get('id')}-{engine.tag}-{number}" for number in replicas}
+        if resource.find("primitive") is not None:  # the connections to its guest nodes
+            names |= {f"{resource.get('id')}-{number}" for number in replicas}
     return names

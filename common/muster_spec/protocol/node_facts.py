@@ -110,4 +110,5 @@ class NodeFacts:
     # each node's `LOCAL_DATA` attributes; crm_mon omits those of an offline node
     local_data: ByWord[ByWord[Sentence]] = field(default_factory=dict)
     commit_obstacles: Many[Sentence] = ()  # why the running CIB allows no fence of commits
+    waiting: Many[Sentence] = ()  # some of its resources that wait for EC2 after such a fence
     challenge: Word = ""  # for `share-files`, while there are some

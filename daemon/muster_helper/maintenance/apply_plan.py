@@ -12,6 +12,7 @@ from muster_common import data_directories
 from muster_common.errors import HelperError
 from muster_common.health.checks import STOP_WAIT
 from muster_common.host.runner import require_success
+from muster_common.messages.cluster.fence_holds import WORK_WAITS
 from muster_common.messages.cluster.running import (
     PLAN_COMMAND_FAILED,
     PLAN_INCOMPLETE,
@@ -22,7 +23,7 @@ from muster_common.model.config_diff import PlannedCommand
 from muster_common.pacemaker import live, pcs_patch
 from muster_common.records import data_ledger
 from muster_common.redaction import command_line
-from muster_common.safety import holds
+from muster_common.safety import fence_holds, holds
 from muster_common.safety.activity import Kind
 from muster_common.safety.holds import Action
 from muster_common.safety.marks import Mark
@@ -82,6 +83,7 @@ def _apply(found: Snapshot, params: ApplyParams) -> Done:
     if reasons and not params.restart:
         refuse(RESTART_NOT_ALLOWED(why=reasons))
     _require_no_hold(found.again())  # a drill that began at the same moment has not seen the mark
+    _require_fence_holds_kept(found, plan.commands, after)
     if any(command.argv[:3] == ("quorum", "device", "add") for command in plan.commands):
         inputs = params.compare.configure
         device = own_spec(host, inputs.identity, inputs.tags, inputs.spec_digest).quorum.device
@@ -106,6 +108,15 @@ def _apply(found: Snapshot, params: ApplyParams) -> Done:
         with suppress(HelperError):  # the change is made, whatever becomes of this wait
             database_handover.await_agents(found.cib, result)
     return Done(tuple(command_line(command.line) for command in plan.commands))
+
+
+def _require_fence_holds_kept(
+    found: Snapshot, commands: Sequence[PlannedCommand], swapped: ElementTree.Element
+) -> None:
+    if commands and fence_holds.read(found.cib):
+        changed = prediction.planned(found.host, swapped, commands, lambda _words: None)
+        if hold := fence_holds.find_evaded(found.cib, changed):
+            refuse(WORK_WAITS(action="add resources, or remove held ones,", node=hold.target))
 
 
 def _modify_volumes(host: Host, commands: Sequence[PlannedCommand]) -> list[PlannedCommand]:

@@ -44,9 +44,7 @@ def effects(
             raise HelperError(PREDICTION_TOO_SLOW(count=len(commands)), refused=False)
 
     try:
-        # The commands before the last replacement are part of `swapped`.
-        first = max((n + 1 for n, each in enumerate(commands) if each.element), default=0)
-        after = applied(host, swapped, [*filter(changes_cib, commands[first:])], in_time)
+        after = planned(host, swapped, commands, in_time)
         actions = live.Tools(host.run, _TIMEOUT).caused(found.cib, after)
         if any(each.restart for each in commands):
             actions += tuple(_restarts(found, {each.resource for each in actions}))
@@ -57,6 +55,18 @@ def effects(
     # Pacemaker forgets the resources of a replaced agent without stopping them.
     forgotten = _primitives(found.cib) - _primitives(swapped)
     return tuple(each for each in actions if each.resource not in forgotten), ""
+
+
+def planned(
+    host: Host,
+    swapped: Element,
+    commands: Sequence[PlannedCommand],
+    before: Callable[[offline.Arguments], None],
+) -> Element:
+    """Return the CIB after a whole plan; see `effects`. Raises HelperError."""
+    # The commands before the last replacement are part of `swapped`.
+    first = max((n + 1 for n, each in enumerate(commands) if each.element), default=0)
+    return applied(host, swapped, [*filter(changes_cib, commands[first:])], before)
 
 
 def applied(

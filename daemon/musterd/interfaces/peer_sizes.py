@@ -25,6 +25,7 @@ def for_hello(facts: NodeFacts) -> NodeFacts:
         monitor=(),
         local_data={},
         commit_obstacles=(),
+        waiting=(),
         held=_first(facts.held, repr),
         moves=_first(facts.moves, lambda problem: problem.sentence),
         missing=_first(facts.missing, lambda problem: problem.sentence),

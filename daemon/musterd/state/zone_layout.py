@@ -47,7 +47,8 @@ def layout(state: NodeState, paths: Mapping[str, ApiPath], *, doubts_balancer: b
         if not resource.is_held
     }
     obstacles = state.facts.commit_obstacles if state.facts is not None else ()
-    return Layout(hosts, copies, _allowed(cluster), doubts_balancer, obstacles)
+    waiting = state.facts.waiting if state.facts is not None else ()
+    return Layout(hosts, copies, _allowed(cluster), doubts_balancer, obstacles, waiting)
 
 
 def _allowed(cluster: ClusterState) -> dict[str, frozenset[str]]:

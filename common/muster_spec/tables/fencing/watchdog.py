@@ -116,7 +116,7 @@ def _conflicts(spec: Spec) -> Iterator[tuple[str, str]]:
     policy = scalar(spec.property.get("no-quorum-policy", "")).lower()
     if policy and policy not in fallback.SAFE_POLICIES:
         yield f"no-quorum-policy = {policy}", "a node that has reset would start resources alone"
-    if any(scalar(meta.get("requires", "")).lower() == "nothing" for meta in list_meta(spec)):
+    if any(scalar(meta.get("requires", "")).lower() == "nothing" for meta in _list_meta(spec)):
         yield 'requires = "nothing"', "a node that has reset would start that resource alone"
     if spec.fencing.agent != OWN_AGENT:
         yield spec.fencing.agent, f"only {OWN_AGENT} gives up in time for the fallback"
@@ -124,7 +124,7 @@ def _conflicts(spec: Spec) -> Iterator[tuple[str, str]]:
         yield "[[stonith]] or [[fencing.level]]", "the fallback defines the fencing levels itself"
 
 
-def list_meta(spec: Spec) -> Iterator[Options]:
+def _list_meta(spec: Spec) -> Iterator[Options]:
     """Yield every table of meta attributes that can apply to a resource."""
     yield spec.resource_defaults
     for entries in (spec.resource, spec.group, spec.bundle, spec.resource_defaults_set):

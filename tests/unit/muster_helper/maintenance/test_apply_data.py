@@ -15,6 +15,7 @@ from fake_node import MEMBERS, SPEC
 from muster_common import nvme
 from muster_common.errors import HelperError
 from muster_common.host.runner import HardenedRunner, RunResult
+from muster_common.messages.cluster.fence_holds import WORK_WAITS
 from muster_common.messages.stores import data as messages
 from muster_common.messages.stores.restore_points import NEW_VOLUME_UNSEEN
 from muster_common.messages.stores.volume_changes import VOLUME_SHRINKS
@@ -23,6 +24,7 @@ from muster_common.messages.tables.founding import DISK_PROPERTY_FIXED
 from muster_common.pacemaker.attributes import UNDER_WAY
 from muster_common.records import data_ledger, volume_switches
 from muster_common.records.data_ledger import LedgerEntry
+from muster_common.safety import fence_holds
 from muster_helper import for_root
 from muster_helper.cluster import store_query
 from muster_helper.maintenance.apply_plan import apply
@@ -166,6 +168,20 @@ def test_neither_apply_nor_prune_takes_the_directory_from_its_service(cluster):
     [copy] = (each["id"] for each in surplus if each.get("role") == "data")
     with refused(messages.DIRECTORY_ABANDONED):
         for_root.answer(cluster.node.host(), ["release", copy])
+
+
+def test_held_service_is_neither_pruned_nor_added_again_under_another_id(cluster):
+    cluster.found(service := SERVICE + 'options = { fake = "a" }\n')
+    live = XML(cluster.node.live)
+    change = XML(fence_holds.hold(live, "lost", ["db"], "t", 1)[-1])
+    live.find(".//constraints").extend(change.iter("rsc_ticket"))
+    cluster.node.live = tostring(live, encoding="unicode")
+    assert cluster.plan(service).differences == ()
+    cluster.assert_refused(WORK_WAITS, SERVICE.replace('"db"', '"renamed"'))
+    with refused(WORK_WAITS):
+        for_root.answer(cluster.node.host(), ["surplus"])
+    cluster.apply(service.replace('"a"', '"b"'))
+    assert fence_holds.list_held(XML(cluster.node.live)) == {"db": "lost"}
 
 
 def test_other_path_needs_the_holders_consent(cluster):

@@ -6,13 +6,15 @@ import pytest
 
 from generated_specs import compared, made
 from muster_common.pacemaker import cib_reader
-from muster_common.safety import commit_fence
+from muster_common.safety import commit_fence, fence_holds
 from muster_spec.spec import agent_sets
 from muster_spec.spec.loader import of_tables
 from muster_spec.tables.fencing import commits
 
 DB = {"id": "db", "agent": "ocf:muster:postgresql", "clone": {"promotable": True, "notify": True}}
 WITH = {"with": "db", "with-role": "Promoted"}
+WEB = {"id": "web", "agent": "ocf:heartbeat:Dummy"}
+OCFS2 = {"agent": "ocf:heartbeat:Filesystem", "options": {"fstype": "ocfs2"}}
 IP = {"private_ip": "10.0.0.100"}
 DNS = {"kind": "dns", "name": "db.example.com", "hosted_zone": "Z1"}
 
@@ -55,10 +57,17 @@ def with_history(resource, *results):
         ({"size": 2}, "three"),
         ({"resource": [], "address": [IP]}, "has no"),
         ({"resource": [DB | {"options": {"min_copies": 1}}]}, "min_copies"),
-        ({"resource": [DB, {"id": "web", "agent": "ocf:heartbeat:Dummy"}]}, "run web"),
-        ({"resource": [DB, DB | {"id": "other"}]}, "run other"),
-        ({"address": [IP]}, "run vip-"),
-        ({"address": [DNS | WITH]}, "run dns-"),
+        ({"resource": [DB, {"id": "web", "agent": "ocf:heartbeat:Dummy"}]}, ""),
+        ({"resource": [DB, WEB | {"meta": {"requires": "nothing"}}]}, ""),
+        ({"resource": [DB, WEB | {"meta": {"multiple-active": "block"}}]}, ""),
+        ({"resource": [DB, DB | {"id": "other", "options": {"min_copies": 1}}]}, ""),
+        ({"shared_disk": [{"name": "d", "volume": "vol-01234567"}]}, ""),
+        ({"address": [IP]}, ""),
+        ({"resource": [DB | {"meta": {"requires": "quorum"}}]}, "requires"),
+        ({"resource": [DB | {"clone": {"promotable": True}}]}, "notify"),
+        ({"resource": [DB, WEB | {"agent": "ocf:pacemaker:controld"}]}, "web takes every fence"),
+        ({"resource": [DB, WEB | {"agent": "systemd:dlm"}]}, "web takes every fence"),
+        ({"resource": [DB, WEB | OCFS2]}, "web takes every fence"),
         ({"property": {"no-quorum-policy": "ignore"}}, "no-quorum-policy"),
         ({"resource-defaults": {"requires": "quorum"}}, "requires"),
         ({"resource-defaults": {"multiple-active": "block"}}, "multiple-active"),
@@ -102,9 +111,30 @@ def test_minority_that_can_keep_quorum_is_an_obstacle():
     assert commits.obstacles(spec(size=4, quorum={"auto_tie_breaker": True}))
 
 
-def test_deleted_resource_is_an_obstacle_until_it_has_stopped():
-    assert commit_fence.obstacles(with_history("web", "4 start 0")) == ("the nodes also run web",)
-    assert commit_fence.obstacles(with_history("web", "5 monitor 0", "11 stop 0")) == ()
+def test_remote_node_is_an_obstacle():
+    """Pacemaker would fence one whose connection is held."""
+    remote = {"class": "ocf", "provider": "pacemaker", "type": "remote"}
+    SubElement((cib := build(spec())).find(".//resources"), "primitive", remote, id="far")
+    assert commit_fence.obstacles(cib) == commits.obstacles(spec(remote={"max": 1})) != ()
+
+
+@pytest.mark.parametrize(
+    ("tables", "waiting"),
+    [
+        ({}, set()),
+        ({"fencing": {"fallback": "watchdog"}}, set()),
+        ({"address": [DNS | WITH, {"kind": "balancer", "port": 5432} | WITH]}, set()),
+        ({"address": [IP]}, {"vip-10-0-0-100"}),
+        ({"resource": [DB, WEB]}, {"web"}),
+        ({"resource": [DB, WEB | {"clone": True}]}, set()),
+        ({"resource": [DB, WEB | {"clone": {"clone-max": 3}}]}, set()),
+        ({"resource": [DB, WEB | {"clone": {"clone-max": 2}}]}, {"web"}),
+        ({"resource": [DB, WEB | {"clone": {"promotable": True}}]}, {"web"}),
+    ],
+)
+def test_spec_and_cluster_have_the_same_resources_to_hold(tables, waiting):
+    assert commits.list_waiting(wanted := spec(**tables)) == waiting
+    assert {x.removesuffix("-clone") for x in fence_holds.list_waiting(build(wanted))} == waiting
 
 
 @pytest.mark.parametrize(
