@@ -134,13 +134,6 @@ def list_promoted(cib: Element, database: str) -> frozenset[str]:
     )
 
 
-def list_promoting(cib: Element, database: str) -> frozenset[str]:
-    """Return the nodes whose promotion has no result yet."""
-    path = f"lrm/*/lrm_resource[@id='{database}']/*[@operation='promote'][@call-id='-1']"
-    states = cib.iterfind("status/node_state")
-    return frozenset(each.get("uname", "") for each in states if each.find(path) is not None)
-
-
 def is_left_active(state: Element, database: str, *, may_expire: bool = False) -> bool:
     """Return True if a node counts as down, but Pacemaker fences it for the database's server.
 

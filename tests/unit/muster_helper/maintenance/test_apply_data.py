@@ -171,16 +171,17 @@ def test_neither_apply_nor_prune_takes_the_directory_from_its_service(cluster):
 
 
 def test_held_service_is_neither_pruned_nor_added_again_under_another_id(cluster):
-    cluster.found(service := SERVICE + 'options = { fake = "a" }\n')
+    cluster.found(SERVICE)
     live = XML(cluster.node.live)
     change = XML(fence_holds.hold(live, "lost", ["db"], "t", 1)[-1])
     live.find(".//constraints").extend(change.iter("rsc_ticket"))
     cluster.node.live = tostring(live, encoding="unicode")
-    assert cluster.plan(service).differences == ()
+    assert cluster.plan(SERVICE).differences == ()
     cluster.assert_refused(WORK_WAITS, SERVICE.replace('"db"', '"renamed"'))
     with refused(WORK_WAITS):
         for_root.answer(cluster.node.host(), ["surplus"])
-    cluster.apply(service.replace('"a"', '"b"'))
+    cluster.apply(SERVICE + "[property]\nbatch-limit = 5\n", "property.batch-limit")
+    assert "batch-limit=5" in str(writes(cluster.node))
     assert fence_holds.list_held(XML(cluster.node.live)) == {"db": "lost"}
 
 
