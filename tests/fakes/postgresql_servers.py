@@ -120,7 +120,8 @@ class Members:
         monkeypatch.setattr(Pacemaker, "read", lambda _: self.view())
         monkeypatch.setattr(Pacemaker, "publish", publish)
         monkeypatch.setattr(Pacemaker, "set_score", lambda *_: None)
-        monkeypatch.setattr(View, "is_quorate", lambda _: True)
+        monkeypatch.setattr(Pacemaker, "read_ring", lambda _: 7)
+        monkeypatch.setattr(Pacemaker, "declare_ring_bound", lambda *_: None)
         monkeypatch.setattr(View, "is_settled", lambda _: self.is_settled)
 
     def copy(self, member):

@@ -119,6 +119,8 @@ class Instance:
                 return ocf.SUCCESS
             self._follow_port()
             until = self._runtime.monotonic() + _RESTART  # it may have been demoted a moment ago
+            if self._is_starting():
+                promotion.require_holder(cluster)
             while self._is_starting() and self._runtime.pause(0.1, until):
                 pass
             self._stop_jobs()
@@ -224,7 +226,8 @@ class Instance:
             self._start_restore(request)
             return
         stamps, now = self._markers.read_stamps(), self._runtime.monotonic()
-        due = jobs.find_due(self._mode, vitals, ascii(self._given), stamps, now)
+        stops = self._markers.read_pending_stops()
+        due = jobs.find_due(self._mode, vitals, ascii(self._given), stamps, now, stops)
         for task, subject in due.items():
             if task is Task.JOIN:
                 # An unmarked one waits for good behind the history of a failed promotion.

@@ -62,7 +62,6 @@ class View:
     record_text: str = ""  # as it is stored
     copies: Snapshot = field(default=_NO_COPIES, compare=False)
     promoted: frozenset[str] = frozenset()  # by Pacemaker's history, which a fence erases
-    promoting: frozenset[str] = frozenset()
 
     @property
     def online(self) -> list[str]:
@@ -73,11 +72,6 @@ class View:
         """Return True for an absent member beside which Pacemaker would promote (ADR 91)."""
         member = self.members.get(name)
         return member is not None and member.is_unknown and not member.is_online
-
-    def is_quorate(self) -> bool:
-        """Return True if, right now, this node is in the partition whose CIB counts."""
-        ring = cluster.membership()
-        return ring is not None and ring.quorate
 
     def read_majority(self, number: int) -> frozenset[str]:
         """Return the nodes of this ring, if it still exists and no other can have quorum."""
@@ -109,6 +103,11 @@ class Pacemaker:
         if why := keeper.describe_reversion(copies, self.record_name):
             raise RevertedError(why)
         return self._to_view(keeper.cib, copies)
+
+    def read_ring(self) -> int:
+        """Return the number of Corosync's ring right now; 0 without quorum."""
+        ring = cluster.membership()
+        return ring.ring if ring is not None and ring.quorate else 0
 
     def read_change_mark(self) -> object:
         """Return a value that differs soon after a change of the configuration. It runs no tool."""
@@ -159,8 +158,7 @@ class Pacemaker:
         is_held = is_unmanaged or is_true(own.get("maintenance", ""))
         name = properties.get("cluster-name", "")
         promoted = commit_fence.list_promoted(root, self.resource)
-        promoting = commit_fence.list_promoting(root, self.resource)
-        return View(name, members, record, is_held, text or "", copies, promoted, promoting)
+        return View(name, members, record, is_held, text or "", copies, promoted)
 
     def attribute(self, view: View, node: str, name: str) -> str | None:
         """Return one of the resource's attributes on a member; None unless that is online."""
@@ -212,6 +210,16 @@ class Pacemaker:
         if view is None or view.members[node].attributes.get(name) != score:
             TOOLS.run(live.set_attribute(node, name, score))
 
+    def declare_ring_bound(self, view: View) -> None:
+        """Tell the members, for the time when it is lost, that this node keeps to `Mandate`."""
+        if not self.is_ring_bound(view, self.node):
+            TOOLS.run(live.set_attribute(self.node, attributes.RING_BOUND + self.resource, "true"))
+
+    def is_ring_bound(self, view: View, node: str) -> bool:
+        """Return True if a member, online or not, has declared that."""
+        member = view.members.get(node)
+        return member is not None and attributes.RING_BOUND + self.resource in member.attributes
+
     def request_fence(self, view: View, name: str) -> None:
         """Give a lost member a placeholder, unless it has joined or was fenced since the view."""
         node = ElementTree.Element("node", id=view.members[name].node_id, uname=name)
@@ -225,15 +233,18 @@ class Pacemaker:
         self._put(self._count(record, view), view.record_text)
         self.keeper.read()
 
-    def swap(self, record: Record, view: View) -> None:
-        """Replace the record only if it is still the view's, however late the request arrives."""
-        is_incumbent = self.node in view.promoted
-        revision = self._count(record, view) if is_incumbent else self._number(record)
+    def swap(self, record: Record, view: View, at: float | None = None) -> None:
+        """Replace the record only if it is still the view's, however late the request arrives.
+
+        Its number is the time `at`, by default the present.
+        """
+        is_incumbent = at is None and self.node in view.promoted
+        revision = self._count(record, view) if is_incumbent else self._number(record, at)
         self._put(revision, view.record_text)
 
-    def swap_deferred(self, record: Record, view: View) -> Revision:
+    def swap_deferred(self, record: Record, view: View, at: float) -> Revision:
         """Like `swap`, but the members delay their announcements. The caller stores the result."""
-        self._put(revision := self._number(record, is_deferred=True), view.record_text)
+        self._put(revision := self._number(record, at, is_deferred=True), view.record_text)
         return revision
 
     def claim(self, record: Record, old: Record | None) -> None:
@@ -260,10 +271,11 @@ class Pacemaker:
         """The id of the record's property set."""
         return attributes.REPLICATION + self.resource
 
-    def _number(self, record: Record, *, is_deferred: bool = False) -> Revision:
+    def _number(self, record: Record, at: float | None, *, is_deferred: bool = False) -> Revision:
         keeper, name = self.keeper, self.record_name
         former = keeper.copies.load().get(name, Revision(name)).number
-        return to_revision(name, record).numbered(former, keeper.now(), is_deferred=is_deferred)
+        at = keeper.now() if at is None else at
+        return to_revision(name, record).numbered(former, at, is_deferred=is_deferred)
 
     def _count(self, record: Record, view: View) -> Revision:
         """Leave the time out: however late the write is, a successor's record must outrank it."""

@@ -43,6 +43,7 @@ def run(server: Server, *, is_primary: bool) -> float:
     refusal = None if is_primary else readiness.check(server, pacemaker, view)
     pacemaker.note(view, "failover", refusal)
     report_risks(server, view, is_primary=is_primary)
+    pacemaker.declare_ring_bound(view)
     return _BUSY if is_busy or has_copy or refusal else _IDLE
 
 

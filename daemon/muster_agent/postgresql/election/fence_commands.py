@@ -11,16 +11,20 @@ from muster_agent.postgresql.rules import Record
 from muster_agent.postgresql.server import Server
 from muster_common.host.paths import Paths
 from muster_common.model.fence_exchange import Request
-from muster_common.pacemaker import cib_reader
+from muster_common.pacemaker import cib_reader, live
+from muster_common.pacemaker.attributes import FENCE_WAITS
 from muster_common.postgresql import options as postgresql_options
-from muster_common.safety import commit_fence
+from muster_common.redaction import redact
+from muster_common.safety import commit_fence, fence_holds
+
+_LONGEST = 300  # characters of a reason
 
 
 def run(words: Sequence[str]) -> int:
     """Perform one of the two, and return its exit status."""
     try:
         if request := Request.decode(" ".join(words).encode()):
-            refusal.confirm(_find_server(TOOLS.cib(local=True), TOOLS.node_name()), request)
+            answer(TOOLS, TOOLS.node_name(), request)
         elif [*words] != ["resign"]:
             return ocf.ERR_ARGS
         elif (ring := cluster.membership()) is None or not ring.quorate:
@@ -32,6 +36,29 @@ def run(words: Sequence[str]) -> int:
         log(f"cannot {' '.join(words[:2])}: {failed}")
         return ocf.ERR_GENERIC
     return ocf.SUCCESS
+
+
+def answer(tools: live.Tools, node: str, request: Request) -> None:
+    """Return if this node confirms. Otherwise publish why not, and raise StepError or OSError."""
+    cib = tools.cib(local=True)
+    try:
+        _require_hold(tools, cib, node, request.target)
+        refusal.confirm(_find_server(cib, node), request)
+    except (StepError, OSError) as declined:
+        why = " ".join(redact(str(declined)).split())[:_LONGEST]
+        tools.attempt(live.publish(FENCE_WAITS + request.target, why))
+        raise
+
+
+def _require_hold(tools: live.Tools, cib: ElementTree.Element, node: str, target: str) -> None:
+    states = cib.iterfind("status/node_state")
+    ring = cluster.membership()
+    present = {x.get("uname", "") for x in states if ring and x.get("id") in map(str, ring.votes)}
+    if unheld := fence_holds.list_unheld(cib, target, present):
+        raise StepError(f"nothing holds {min(unheld)} yet, which it may run")
+    if target in fence_holds.read(cib):
+        # A controller that answers has been told of the hold, and has aborted its transition.
+        tools.run(live.query_controller(node))
 
 
 def _find_server(cib: ElementTree.Element, node: str) -> Server:

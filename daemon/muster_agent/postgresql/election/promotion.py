@@ -6,6 +6,7 @@ from dataclasses import replace
 from muster_agent.postgresql import rules, scores, timelines
 from muster_agent.postgresql.directory import storage
 from muster_agent.postgresql.election import inquiry, record_quorum, replay, strays
+from muster_agent.postgresql.election.mandate import Mandate
 from muster_agent.postgresql.pacemaker import (
     OVERRIDE,
     UNUSABLE,
@@ -38,6 +39,17 @@ def is_forced(pacemaker: Pacemaker, view: View) -> bool:
     return pacemaker.attribute(view, pacemaker.node, OVERRIDE) == "true"
 
 
+def require_holder(pacemaker: Pacemaker, view: View | None = None) -> None:
+    """Raise StepError if no wait can help this node. An old CIB may have brought its score back."""
+    with suppress(RevertedError):
+        view = view or pacemaker.read()
+        if (record := view.record) is None or record.is_new or is_forced(pacemaker, view):
+            return
+        if record.holders and pacemaker.node not in record.holders:
+            names = ", ".join(sorted(record.holders))
+            raise StepError(f"acknowledged commits may be only on {names}")
+
+
 def positions(server: Server, view: View, record: Record) -> dict[str, Position] | None:
     """Ask this node and the holders that are online. None if one of them runs as a primary."""
     answers = _ask_holders(server, view, record)
@@ -68,7 +80,8 @@ def _ask_holders(
         if storage.is_diverged(server) or server.pacemaker.attribute(view, name, UNUSABLE):
             del known[name]
     may_have_missed = record.voters.acks > 1 and record.primary not in states
-    if may_have_missed and (refusing := server.pacemaker.list_refusing(view, record)):
+    refusing = server.pacemaker.list_refusing(view, record)
+    if may_have_missed and (refusing or configuration.locate_refusal(server, record).exists()):
         # A voter that has missed the fence may still be completing the former primary's commits.
         known = {name: each for name, each in known.items() if name in refusing}
     astray = {name for name in known if _is_off_record(server, record, name, known)}
@@ -131,20 +144,25 @@ def is_out_of_reach(server: Server, source: str, known: dict[str, Position]) -> 
 
 def promote(server: Server, deadline: float) -> None:
     """Promote this node, or raise StepError. Pacemaker has demoted or fenced the former primary."""
-    pacemaker = server.pacemaker
-    view, record = _take_record(server, pacemaker, deadline)
-    _leave_recovery(server, pacemaker, view, record, deadline)
+    mandate = Mandate.take(server)
+    view, record = _take_record(server, mandate, deadline)
+    _leave_recovery(server, mandate, view, record, deadline)
 
 
 def _leave_recovery(
-    server: Server, pacemaker: Pacemaker, view: View, record: Record, deadline: float
+    server: Server, mandate: Mandate, view: View, record: Record, deadline: float
 ) -> None:
     configuration.write_replication(server, voters=record.voters)
     server.markers.allow_archiving()
     timelines.reserve(server.data, range(record.floor.timeline + 1, record.timeline))
     server.request_promotion()
     with suppress(StepError):  # the primary's job sets them again
-        scores.rate_members(pacemaker, view, record, {})
+        scores.rate_members(server.pacemaker, view, record, {})
+    try:
+        mandate.require()  # after a further write, the record has gone round the ring
+    except StepError:
+        server.kill()
+        raise
     expected = server.runtime.monotonic() + _UNHINDERED
     for _ in server.runtime.attempts(deadline, 0.02):
         if not server.is_running:
@@ -157,11 +175,12 @@ def _leave_recovery(
     raise StepError("it did not finish replaying its WAL")
 
 
-def _take_record(server: Server, pacemaker: Pacemaker, deadline: float) -> tuple[View, Record]:
+def _take_record(server: Server, mandate: Mandate, deadline: float) -> tuple[View, Record]:
     """Catch up with the most advanced holder, and record this node as the primary."""
+    pacemaker, node = server.pacemaker, server.node
     with closing(inquiry.Question(pacemaker, server.runtime.create_token(8))) as question:
         view, record, known, source, astray = _gather(server, pacemaker, question)
-    node = server.node
+    mandate.require()  # or the record could be that of a successor which is still in recovery
     if source != node:
         log(f"streaming the last commits from {source}")
         configuration.write_replication(server, source)
@@ -181,7 +200,7 @@ def _take_record(server: Server, pacemaker: Pacemaker, deadline: float) -> tuple
     if record_quorum.list_possible_successors(pacemaker, view, record, known):
         record = replace(record, generation=new_generation(server))  # forced; theirs is not rewound
     record = rules.promoted(record, node, known, min_copies, new_generation(server), online)
-    _write_record(server, view, record)
+    _write_record(server, mandate, view, record)
     storage.set_generation(server, record.generation)
     if is_forced(pacemaker, view):
         pacemaker.publish(OVERRIDE, None)
@@ -191,16 +210,15 @@ def _take_record(server: Server, pacemaker: Pacemaker, deadline: float) -> tuple
     return view, record
 
 
-def _write_record(server: Server, view: View, record: Record) -> None:
+def _write_record(server: Server, mandate: Mandate, view: View, record: Record) -> None:
     """Return once this node may act on the record. A restore may have replaced the view's."""
     pacemaker, revision = server.pacemaker, None
     if record_quorum.is_carried_by_commits(pacemaker, view, record):
-        revision = pacemaker.swap_deferred(record, view)
+        revision = pacemaker.swap_deferred(record, view, mandate.since)
     else:
-        pacemaker.swap(record, view)
+        pacemaker.swap(record, view, mandate.since)
     # Checked after the write: a majority that lacks it would take the same timeline again.
-    if not view.is_quorate():
-        raise StepError("this node has lost quorum")
+    mandate.require()
     if revision is not None:
         pacemaker.keeper.store(revision)
     elif record_quorum.await_copies(server, record) is None:
@@ -247,6 +265,7 @@ def _gather(
     began, node = server.runtime.monotonic(), server.node
     while True:
         view, record, queried, astray = _ask_by_newest_record(server, question)
+        require_holder(pacemaker, view)
         if storage.is_diverged(server):  # without holders, it needs force and a new generation
             record = replace(record, voters=rules.Voters())
         known, awaited, answers = queried, set[str](), dict[str, Position]()

@@ -6,7 +6,6 @@ in advance, so no job can undo it, and the next promotion needs no step to end i
 
 import signal
 from contextlib import suppress
-from pathlib import Path
 
 from muster_agent.postgresql import processes, rules, scores
 from muster_agent.postgresql.directory import storage
@@ -26,7 +25,7 @@ SELECT pid FROM pg_stat_activity WHERE backend_type = 'walreceiver'"""
 
 
 def confirm(server: Server, request: Request) -> None:
-    """Return if the target can commit nothing once this has returned on all members of the ring.
+    """Return once this node has seen the request's record, and helps the target in no term.
 
     Raises:
         StepError, OSError: there is no such proof.
@@ -39,16 +38,16 @@ def confirm(server: Server, request: Request) -> None:
         raise StepError("the membership has changed, or is no plain majority")
     if view.is_in_maintenance or not record.is_fenceable:
         raise StepError("the primary is unmanaged, or does not take part")
-    if _may_be_electing(server, view, record, request):
-        raise StepError("it may be promoting itself")
+    if _may_be_electing(server, view, record, request.target):
+        raise StepError("it has not declared that its promotion ends with a fence")
     if request.target != record.primary:
         return
     if rules.can_commit_without(record, present):
         raise StepError(f"{record.primary} does not need this partition's standbys")
+    if server.is_closed:  # it cannot show that it has loaded the refusal, and its next start will
+        _store(server, record)
+        server.stop(_PATIENCE)
     _refuse(server, record)
-    if not view.promoting:  # a primary that has returned can be lost again during the election
-        with suppress(OSError):
-            _locate_note(server, record, request.ring).touch()
 
 
 def adopt(server: Server, view: View, record: Record) -> bool:
@@ -88,22 +87,22 @@ def resign(server: Server, record: Record) -> None:
         server.stop(_SHUTDOWN)
 
 
-def _may_be_electing(server: Server, view: View, record: Record, request: Request) -> bool:
-    """Return False if Pacemaker cannot have asked the target to promote itself."""
-    is_promoted = view.promoted == {record.primary}
-    if is_promoted and request.target == record.primary:
+def _may_be_electing(server: Server, view: View, record: Record, target: str) -> bool:
+    """Return True if the target may be promoting itself with an agent that has no `Mandate`."""
+    if server.pacemaker.is_ring_bound(view, target):
         return False
-    if configuration.locate_refusal(server, record).exists():
-        # The primary's fence has begun an election, but only among the nodes of that ring.
-        return not _locate_note(server, record, request.ring).exists()
-    return not is_promoted or bool(server.pacemaker.list_refusing(view, record))
-
-
-def _locate_note(server: Server, record: Record, ring: int) -> Path:
-    return configuration.locate_refusal(server, record).with_name(f"{record.term}.ring-{ring}")
+    is_stored = configuration.locate_refusal(server, record).exists()
+    is_refused = is_stored or bool(server.pacemaker.list_refusing(view, record))
+    return view.promoted != {record.primary} or (target != record.primary and is_refused)
 
 
 def _refuse(server: Server, record: Record) -> None:
+    _store(server, record)
+    _end_stream(server, record.primary)
+    server.pacemaker.publish(REFUSED, record.term)
+
+
+def _store(server: Server, record: Record) -> None:
     if point := storage.unmounted(server):
         raise StepError(f"{point} is not mounted")
     path = configuration.locate_refusal(server, record)
@@ -119,8 +118,6 @@ def _refuse(server: Server, record: Record) -> None:
         atomic_files.sync_folder(folder)
     if configuration.ignores_refusal(server, record):
         configuration.follow(server, record)
-    _end_stream(server, record.primary)
-    server.pacemaker.publish(REFUSED, record.term)
 
 
 def _end_stream(server: Server, primary: str) -> None:

@@ -55,10 +55,10 @@ def test_damaged_record_is_not_taken_for_a_new_cluster(section):
 
 @pytest.mark.parametrize("quorate", [None, False, True])
 def test_cib_counts_only_with_corosyncs_quorum(monkeypatch, quorate):
-    ring = None if quorate is None else SimpleNamespace(quorate=quorate, votes={})
+    ring = None if quorate is None else SimpleNamespace(quorate=quorate, votes={}, ring=7)
     monkeypatch.setattr(cluster, "membership", lambda: ring)
     view = AGENT.read()
-    assert view.is_quorate() == view.is_settled() == bool(quorate)
+    assert bool(AGENT.read_ring()) == view.is_settled() == bool(quorate)
 
 
 @pytest.mark.parametrize(("expected", "is_settled"), [("member", False), ("down", True)])
