@@ -82,7 +82,8 @@ LAYERS = {
     "muster_agent": """
         ocf
         cluster ec2 disabled_data optional_work role_access
-        fence postgresql
+        postgresql
+        fence
         handover
         address balancer data service unmount watchdog
     """,

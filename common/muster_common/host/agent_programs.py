@@ -80,6 +80,7 @@ DECLARED = {
         *_declare("policycoreutils-python-utils", "semanage", Use.OPTIONAL),
         *_declare("coreutils", "cat cp env install ln mkdir mv rm sync tee test timeout touch"),
         *_declare("coreutils", "sha1sum sleep stat wc", Use.ARCHIVE),
+        *_declare("corosync", "corosync-quorumtool"),
         *_declare("findutils", "find", Use.ARCHIVE),
         *_declare("grep", "grep"),
         *_declare("openssl", "openssl"),
@@ -87,7 +88,11 @@ DECLARED = {
         *_declare("systemd", "journalctl systemctl systemd-cat systemd-run"),
         *_declare("util-linux", "flock setpriv setsid"),
     ),
-    "stonith:fence_muster": (*PACEMAKER, *_declare("systemd", "systemd-run")),
+    "stonith:fence_muster": (
+        *PACEMAKER,
+        *_declare("corosync", "corosync-cfgtool"),
+        *_declare("systemd", "systemd-run"),
+    ),
     "stonith:fence_muster_watchdog": (
         *PACEMAKER,
         *_declare("systemd", "journalctl systemctl"),

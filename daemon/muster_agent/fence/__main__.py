@@ -64,8 +64,6 @@ def _fence_database(options: Options) -> int:
         return _perform(options)
     time.sleep(options.delay)
     if fence.race(lambda: _perform(replace(options, delay=0))):
-        names = ("plug", "region", "skip_os_shutdown", "api_timeout")
-        fence.conclude(*(f"{name}={getattr(options, name)}" for name in names))
         Attempts(options.plug, options.nodename).succeeded()
         print("Success: Cannot commit")
     # The other attempt is still inside OpenSSL or libcpg, which an ordinary exit would unload.

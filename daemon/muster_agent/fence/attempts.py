@@ -21,6 +21,7 @@ _GAP = 30.0  # between two attempts of one fence; a remote node returns without 
 LEAD = 3.0  # from its beginning, a node may send stops without regard to the other
 QUIET = 23.0  # from its beginning, until the other node's lead is over and shows in EC2's reads
 TURN, ROUND = 3.0, 18.0  # afterwards they alternate, with 6 s for EC2's reads to catch up
+_LOOK = 1.5  # between two looks at whether the fence is still wanted
 _LONGEST = 500  # characters of an error
 
 
@@ -34,6 +35,7 @@ class Attempts:
     Attributes:
         began: when the fence began, by EC2's clock; None if this is its first attempt. The target
             has not joined since, so any stop after that time has ended what it ran.
+        is_withdrawn: this attempt was given up, so its failure is no error.
     """
 
     def __init__(self, target: str, node: str) -> None:
@@ -41,6 +43,7 @@ class Attempts:
         self._path = f"{ocf.STATE}/muster-fence-{target}"
         self._first = time.monotonic()
         self.began: float | None = None
+        self.is_withdrawn, self._looked = False, -_LOOK
         if node:
             self._resume()
 
@@ -60,9 +63,23 @@ class Attempts:
         offset = 0.0 if own < self._target else ROUND / 2
         return waited >= QUIET and (now - offset) % ROUND < TURN
 
+    def require_demand(self) -> None:
+        """Raise `demand.WithdrawnError` once Pacemaker no longer wants the fence."""
+        if self._node and time.monotonic() >= self._looked + _LOOK:
+            from muster_agent.fence import demand
+            from muster_common.host.runner import HardenedRunner
+
+            try:
+                demand.require(HardenedRunner(), self._node)
+            except demand.WithdrawnError:
+                self.is_withdrawn = True
+                raise
+            self._looked = time.monotonic()
+
     def failed(self, began: float | None, error: str) -> None:
         """Record a failed attempt, with the fence's beginning by EC2's clock if that is known."""
-        if not self._node:
+        if not self._node or self.is_withdrawn:
+            self.succeeded()
             return
         from pathlib import Path
 

@@ -144,6 +144,7 @@ def off(instances: Instances, attempts: Attempts, target: str, own: str, seconds
             raise
         if stop.proven(states):
             return
+        attempts.require_demand()
         try:
             _pause(began, seconds, target, "stopped", states.get(target, "unknown"))
         except AgentError as late:

@@ -8,6 +8,7 @@ import time
 from contextlib import suppress
 from xml.etree.ElementTree import Element
 
+from muster_agent.fence import demand
 from muster_agent.watchdog.corosync import Connection
 from muster_agent.watchdog.files import Files
 from muster_common import fence_options, lease, polling
@@ -21,7 +22,7 @@ from muster_common.pacemaker import fallback, live
 from muster_common.pacemaker.attributes import ASSUMED, NOT_ASSUMED_AT
 
 _TOOL = 10.0  # seconds
-_PAUSE = 0.25  # seconds between probes
+_PAUSE, _LOOK = 0.25, 1.5  # seconds between probes, and between looks at Pacemaker's demand
 _METADATA = f"""\
 <?xml version="1.0" ?>
 <resource-agent name="{fallback.AGENT}" shortdesc="Assumes that a watchdog has reset a node">
@@ -57,15 +58,18 @@ class Assumption:
 
     def __init__(self, files: Files, corosync: Connection, run: Runner, target: int) -> None:
         self._files, self._corosync, self._target = files, corosync, target
-        self._tools = live.Tools(run, _TOOL)
+        self._run, self._tools = run, live.Tools(run, _TOOL)
         self._conf = files.read_conf()
         self._names = corosync_conf.names_by_id(self._conf)
 
     def wait(self, seconds: float) -> None:
         """Return once the reset may be assumed. Raises MusterError."""
         unmet: tuple[str, ...] = ("ring-confirmed",)
-        cib, ring = None, None
+        cib, ring, looked = None, None, -_LOOK
         for _ in polling.attempts(time.monotonic() + seconds, _PAUSE):
+            if time.monotonic() >= looked + _LOOK:
+                demand.require(self._run, self._names[self._target])
+                looked = time.monotonic()
             if cib is None or ring != self._corosync.ring:
                 cib, ring = self._read_cib(), self._corosync.ring
             if cib is None or (facts := self._observe(cib)) is None:

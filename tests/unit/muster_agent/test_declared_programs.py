@@ -24,6 +24,7 @@ PACKAGES = {
 }
 ELSEWHERE = {
     "data": "common/muster_common/host/unmount_helper.py",
+    "fence": "common/muster_common/model/late_stop_unit.py",
     "postgresql": "packaging/ocf/postgresql",
     "service": "packaging/ocf/service",
     "unmount": "packaging/umount.muster",

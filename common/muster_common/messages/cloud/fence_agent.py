@@ -35,6 +35,12 @@ FENCE_STATE_NOT_REACHED = Message(
     "no immediate action is needed: Pacemaker retries a failed fence. Contact AWS Support about"
     " an instance that is stuck for ten minutes",
 )
+FENCE_WITHDRAWN = Message(
+    "fence-withdrawn",
+    "the fence of {node} is given up",
+    "{why}, and Pacemaker would do nothing else until the fence has ended",
+    "nothing to do. A stop that EC2 has accepted will still end the instance",
+)
 
 # --- muster doctor ----------------------------------------------------------------------------
 
