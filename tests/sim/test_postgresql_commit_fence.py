@@ -9,9 +9,10 @@ from muster_agent.postgresql import primary
 from muster_agent.postgresql.election import refusal
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rules import Voters
+from muster_agent.postgresql.server import Server
 from muster_agent.postgresql.settings import configuration
 from muster_common.model.fence_exchange import Request, digest
-from muster_sim.postgresql import commit_fence
+from muster_sim.postgresql import fencer
 from muster_sim.postgresql.scene import Scene
 
 
@@ -29,8 +30,15 @@ def lose(scene, names):
     scene.cluster._touch()
 
 
+def ask(scene, name):
+    """Return True if the fence agent finds its proof within some seconds."""
+    world, until = scene.world, scene.kernel.now + 4
+    agent = fencer.Agent(world, world.nodes[min(scene.cluster.list_present())], world.nodes[name])
+    return agent.run(lambda: scene.kernel.now > until)
+
+
 def fence(scene, name):
-    if is_fenced := commit_fence.ask(scene.world, scene.world.nodes[name]):
+    if is_fenced := ask(scene, name):
         scene.cluster.cast_out(scene.world.nodes[name])
     return is_fenced
 
@@ -98,31 +106,83 @@ def test_request_for_another_state_is_declined(change):
 
 
 @pytest.mark.parametrize("is_demoting", [False, True])
-def test_standby_is_fenced_unless_it_may_be_promoting_itself(is_demoting):
+@pytest.mark.parametrize("is_upgraded", [False, True])
+def test_standby_without_the_guard_is_fenced_only_beside_a_working_primary(
+    is_demoting, is_upgraded
+):
     def script(scene):
         scene.cluster.seats["a"].pending = "demote" * is_demoting
+        scene.c.is_ring_bound = is_upgraded
         lose(scene, "c")
-        assert (fence(scene, "c"), is_committing(scene)) == (not is_demoting, True)
+        assert (fence(scene, "c"), is_committing(scene)) == (is_upgraded or not is_demoting, True)
 
     play(script)
 
 
-@pytest.mark.parametrize("is_lost_later", [False, True])
-def test_after_the_primarys_fence_only_a_standby_that_was_lost_with_it_is_fenced(is_lost_later):
+@pytest.mark.parametrize("is_upgraded", [False, True])
+def test_standby_is_fenced_during_the_election_that_follows_the_primarys_fence(is_upgraded):
     def script(scene):
-        lose(scene, "a" if is_lost_later else "ae")
+        lose(scene, "a")
         assert fence(scene, "a")
-        if is_lost_later:
-            lose(scene, "e")
-        assert fence(scene, "e") != is_lost_later
+        scene.world.nodes["e"].is_ring_bound = is_upgraded
+        lose(scene, "e")
+        assert fence(scene, "e") == is_upgraded
 
     play(script, 5)
+
+
+@pytest.mark.parametrize(("size", "is_fenced"), [(3, False), (5, True)])
+def test_member_that_cannot_store_its_refusal_is_needed_only_if_it_could_suffice(size, is_fenced):
+    def script(scene):
+        scene.c.is_full = True
+        lose(scene, "a")
+        assert fence(scene, "a") == is_fenced
+        assert any("No space left" in line and "waits" in line for line in scene.world.transcript)
+
+    play(script, size)
+
+
+def test_absent_standby_that_suffices_completes_commits_which_the_majority_would_lack():
+    """The counterexample for the fence that must wait although a majority has every commit."""
+
+    def script(scene):
+        scene.cluster.cib.record = replace(scene.record, voters=Voters(tuple("bcde"), 1))
+        configuration.write_replication(scene["a"], voters=scene.record.voters)
+        lose(scene, "ae")
+        for name in "bcd":
+            refusal._refuse(scene[name], scene.record)
+        assert is_committing(scene)
+        assert not any(scene.world.has_all_commits(scene.world.nodes[x].database) for x in "bcd")
+
+    play(script, 5)
+
+
+def test_promotion_that_was_announced_before_a_fence_fails_after_the_return():
+    def script(scene):
+        assert scene.act("a", "demote") == ocf.SUCCESS
+        scene.cluster._announce(scene.c)
+        lose(scene, "c")
+        assert fence(scene, "c")
+        scene.cluster.readmit(scene.c)
+        record = scene.record
+        assert (scene.act("c", "promote"), scene.record) == (ocf.ERR_GENERIC, record)
+
+    play(script)
+
+
+def test_closed_standby_is_stopped_for_its_refusal(monkeypatch):
+    def script(scene):
+        monkeypatch.setattr(Server, "is_closed", property(lambda server: server.node == "c"))
+        lose(scene, "a")
+        assert (fence(scene, "a"), is_committing(scene), scene.c.postmaster) == (True, False, None)
+
+    play(script)
 
 
 def test_standby_that_is_lost_between_two_requests_is_fenced_too():
     def script(scene):
         lose(scene, "a")
-        assert commit_fence.ask(scene.world, scene.a)
+        assert ask(scene, "a")
         lose(scene, "e")
         assert [fence(scene, name) for name in "ae"] == [True, True]
 

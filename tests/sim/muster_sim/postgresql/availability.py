@@ -1,6 +1,7 @@
 """The invariant that a healthy majority with the data commits, although no stop lands."""
 
 from muster_agent.postgresql import rules
+from muster_sim.postgresql.database import SEGMENT
 from muster_sim.postgresql.kernel import ViolationError
 
 OUTAGE = "a healthy majority has the data, and commits nothing"
@@ -26,10 +27,27 @@ def _is_able(world):
     """
     cluster, record = world.cluster, world.cluster.cib.record
     healthy = [world.nodes[x] for x in sorted(cluster.list_present()) if _is_healthy(world, x)]
-    if 2 * len(healthy) <= len(world.nodes) or record is None or not record.is_fenceable:
+    if not healthy or record is None or not record.is_fenceable:
+        return False
+    newest = max((node.database for node in healthy), key=lambda data: data.end)
+    healthy = [node for node in healthy if not _needs_copy(node.database, newest)]
+    if 2 * len(healthy) <= len(world.nodes):
         return False
     ends = {node.name: node.database.end for node in healthy}
     return any(not rules.missing_holders(record, name, ends) for name in ends)
+
+
+def _needs_copy(data, newest):
+    """Return True if WAL is missing for its stream or its rewind. A copy takes any time."""
+    if data is newest:
+        return False
+    if data.is_prefix_of(newest):
+        return len(data.wal) // SEGMENT * SEGMENT < newest.oldest
+    if data.checkpoint_timeline != data.end.timeline:  # pg_rewind 15 overlooks the newer one
+        return True
+    pairs = enumerate(zip(data.wal, newest.wal, strict=False))
+    fork = next((lsn for lsn, (ours, theirs) in pairs if ours != theirs), len(newest.wal))
+    return data.find_checkpoint(fork) <= max(data.oldest, newest.oldest)
 
 
 def _is_healthy(world, name):

@@ -2,13 +2,18 @@
 
 from dataclasses import dataclass, replace
 
+from muster_agent.fence import demand, proof
 from muster_agent.postgresql import rules
 from muster_agent.postgresql.election import promotion, refusal
-from muster_agent.postgresql.pacemaker import HOLDING, REPLICA
+from muster_agent.postgresql.election.mandate import Mandate
+from muster_agent.postgresql.pacemaker import HOLDING, REPLICA, Pacemaker
+from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.replication import prefix, rebuild
 from muster_agent.postgresql.server import Server
+from muster_common.pacemaker import live
 from muster_common.records.snapshot import Snapshot
-from muster_sim.postgresql import cluster, life, records, world
+from muster_common.safety import fence_holds
+from muster_sim.postgresql import availability, cluster, documents, life, records, service, world
 from muster_sim.postgresql.node import patched
 
 
@@ -58,7 +63,62 @@ def _abandon_unseen_timeline(record, node, positions, *arguments, promoted=rules
     return replace(result, generation=arguments[1]) if is_unseen else result
 
 
+def _require_only_quorum(mandate):
+    if not mandate.server.pacemaker.read_ring():
+        raise StepError("this node has lost quorum")
+
+
+def _number_at_the_write(pacemaker, record, _at, number=Pacemaker._number, **flags):
+    return number(pacemaker, record, None, **flags)
+
+
+def _seek_until_the_return(search, wait, run=proof.Search.run):
+    """Give up for good once the target has been seen in the ring."""
+    target = documents.get_id(search._target)
+    return run(search, lambda pause: target in documents.read_membership().votes or wait(pause))
+
+
 DEFECTS = (
+    Defect(
+        "a fence ends early only beside a working primary",
+        availability.OUTAGE,
+        ((Pacemaker, "is_ring_bound", lambda *_: False),),
+    ),
+    Defect(
+        "the fence of a node that has returned waits for its timeout",
+        availability.OUTAGE,
+        ((proof.Search, "run", _seek_until_the_return), (demand, "require", lambda *_: None)),
+    ),
+    Defect(
+        "a node whose stop has failed stays in the ring",
+        availability.OUTAGE,
+        ((proof, "_EXPEL_AFTER", float("inf")),),
+    ),
+    Defect(
+        "a promotion outlives a fence",
+        world.LOST_COMMIT,
+        ((Mandate, "require", _require_only_quorum),),
+    ),
+    Defect(
+        "a promotion's record is numbered when it is written",
+        world.LOST_COMMIT,
+        ((Pacemaker, "_number", _number_at_the_write),),
+    ),
+    Defect(
+        "any majority's refusals end a term",
+        world.LOST_COMMIT,
+        ((rules, "can_commit_without", lambda *_: False),),
+    ),
+    Defect(
+        "nothing holds a lost node's service",
+        service.RUNS_TWICE,
+        ((fence_holds, "list_unheld", lambda *_: frozenset()),),
+    ),
+    Defect(
+        "a fence ends before the DC has heard of the hold",
+        service.RUNS_TWICE,
+        ((live, "query_controller", lambda _: ("attrd_updater",)),),
+    ),
     Defect(
         "the standbys confirm a fence without refusing the primary",
         world.LOST_COMMIT,

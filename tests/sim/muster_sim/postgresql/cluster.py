@@ -6,6 +6,7 @@ from functools import lru_cache, partial
 from greenlet import getcurrent
 
 from muster_agent import ocf
+from muster_agent.postgresql.election.mandate import ANNOUNCED
 from muster_agent.postgresql.pacemaker import (
     NEVER,
     REPLICA,
@@ -17,9 +18,11 @@ from muster_agent.postgresql.pacemaker import (
 )
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rules import Record
+from muster_common.pacemaker.attributes import RING_BOUND, STOP_PENDING
 from muster_common.records.revision import Revision
 from muster_common.records.snapshot import Snapshot
 from muster_common.replicas.model import TOPIC
+from muster_sim.postgresql import documents
 from muster_sim.postgresql.database import RUN
 from muster_sim.postgresql.files import at
 from muster_sim.postgresql.kernel import Group
@@ -82,16 +85,14 @@ class Seat:
     is_unclean: bool = False  # a stop has failed
     is_leaving: bool = False  # it has asked to shut down
     service_action: Group | None = None
+    is_service_probed: bool = False
 
 
 class SimView(View):
-    def is_quorate(self):
-        node = getcurrent().node
-        return node.world.cluster.is_quorate and not node.world.cluster.get_own_seat(node).is_lost
-
     def read_majority(self, number):
-        cluster = getcurrent().node.world.cluster
-        return cluster.list_present() if self.is_quorate() and cluster.ring == number else set()
+        node = getcurrent().node
+        ring = documents.read_membership()
+        return node.world.cluster.list_ring(node) if ring.quorate and ring.ring == number else set()
 
     def is_settled(self):
         node = getcurrent().node
@@ -208,6 +209,7 @@ class SimCluster:
         self.outcasts.pop(node.name, None)
         self.seats[node.name] = Seat(is_online=True, is_expected=True)
         self.world.tell(node, "joins")
+        self._mark_pending_stop(node)
         self.kernel.start(Group(node, "supervisor"), partial(supervise, node))
         if node.winning_cib is not None:
             self.revert(node.winning_cib)
@@ -228,10 +230,20 @@ class SimCluster:
         )
         self.cib.transient[node.name] = former.minority.transient.get(node.name, {})
         self.world.tell(node, "returns")
+        self._mark_pending_stop(node)
         self.world.counts["returns without a boot"] += 1
         if has_winning_cib:
             self.revert(former.minority)
         self._touch()
+
+    def _mark_pending_stop(self, node):
+        """Do what the node's supervisor does once it has asked EC2."""
+
+        def publish():
+            if node.name in self.world.fencer.stopping:
+                self.publish(STOP_PENDING, "stopping")
+
+        self.kernel.start(Group(node, "supervisor"), publish, self.random.uniform(1, 3))
 
     def resume(self, node):
         """End a pause."""
@@ -288,9 +300,18 @@ class SimCluster:
             self.world.restart_later(node)
             return
         self.outcasts[node.name] = seat
-        node.is_deposed = node.is_on
+        node.is_deposed, node.has_mandate = node.is_on, False
         self._forget(node)
-        self.kernel.later(self.random.choice((0.5, 3, 15, 60)), partial(self.heal, node, seat))
+
+    def expel(self, name):
+        """End a node's Corosync, and with it its Pacemaker. Its supervisor starts them again."""
+        node, seat = self.world.nodes[name], self.seats[name]
+        if name in self.list_present() and not node.is_hung:
+            self.world.tell(node, "is expelled")
+            self.world.counts["expulsions"] += 1
+            node.is_hung = True
+            self.lose(node)
+            self.kernel.later(25, partial(self.heal, node, seat))
 
     def heal(self, node, seat):
         """End the cut of a node that has had this seat since."""
@@ -329,6 +350,7 @@ class SimCluster:
         for name, seat in self.seats.items():
             values = dict(cib.transient.get(name, ()))
             values |= {f"{SCORE}db": cib.scores[name]} if name in cib.scores else {}
+            values |= {f"{RING_BOUND}db": "true"} if self.world.nodes[name].is_ring_bound else {}
             needs_fence = seat.is_lost and not seat.is_expected and seat.pending == "demote"
             members[name] = Member(
                 name, name in online, seat.is_expected, values, needs_fence=needs_fence
@@ -344,10 +366,7 @@ class SimCluster:
             for name, seat in known.items()
             if seat.role == PROMOTED and not seat.pending and not seat.has_failed
         )
-        promoting = frozenset(name for name, x in known.items() if x.pending == "promote")
-        return SimView(
-            "postgres", members, cib.record, False, cib.text, copies, promoted, promoting
-        )
+        return SimView("postgres", members, cib.record, False, cib.text, copies, promoted)
 
     def revert(self, older):
         """Replace the configuration, and leave the status."""
@@ -427,10 +446,12 @@ class SimCluster:
             self.world.fencer.fence(unclean)
             return True
         for name, seat in seats.items():
+            if seat.is_online and self.world.service and not seat.is_service_probed:
+                self._await_service(seat)
+                self.world.service.probe(name)
+                seat.is_service_probed = True
+                return True
             if seat.is_online and seat.role is None:
-                if self.world.service:
-                    self._await_service(seat)
-                    self.world.service.probe(name)
                 self._execute(nodes[name], "monitor", is_probe=True)
                 return True
         for name, seat in seats.items():
@@ -506,10 +527,19 @@ class SimCluster:
             if chosen is None or self._is_aborted(chosen):
                 return True
         self._notify("pre", chosen, current)
+        self._announce(nodes[chosen])
         self.kernel.sleep(self.random.uniform(0.05, 0.3))
         if not self._is_aborted(chosen) and self._execute(nodes[chosen], "promote") == ocf.SUCCESS:
             self._notify("post", chosen, current)
         return True
+
+    def _announce(self, node):
+        """Wait for the candidate's part of that notification."""
+        seat = self.seats[node.name]
+        self.kernel.wait(lambda: not node.is_paused or seat.is_lost)
+        if not seat.is_lost and RUN in node.files.contents:
+            node.has_mandate = True
+            node.files.put(f"{RUN}/{ANNOUNCED}", documents.format_ring(self.ring).encode())
 
     def _is_aborted(self, chosen):
         """A change aborts a transition, but sometimes only after its next action has begun."""

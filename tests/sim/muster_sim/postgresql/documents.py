@@ -17,6 +17,12 @@ _CIB = """<cib admin_epoch="0" epoch="1"><configuration>
 {service}</resources><constraints>{holds}</constraints>
 <rsc_defaults><meta_attributes><nvpair name="muster-edition" value="{mark}"/></meta_attributes>
 </rsc_defaults></configuration><status>{states}</status></cib>"""
+_STATUS = """<pacemaker-result><summary><current_dc name="dc" with_quorum="true"/></summary>
+<nodes>{nodes}</nodes><fence_history>{events}</fence_history></pacemaker-result>"""
+_NODE = '<node name="{}" id="{}" online="{}" unclean="{}"/>'
+_PENDING = (
+    '<fence_event target="{0}" action="reboot" status="pending" client="pacemaker-controld.1"/>'
+)
 _SERVICE = 'id="app" class="ocf" provider="muster" type="service"'
 _STATE = """<node_state id="{id}" uname="{name}" in_ccm="{is_present}" crmd="{crmd}" join="{join}"
 expected="{expected}"><lrm><lrm_resources>{history}</lrm_resources></lrm></node_state>"""
@@ -39,6 +45,12 @@ def read_membership():
     return Membership(ring, bool(flags), flags, votes, get_id(node.name), len(votes), needed)
 
 
+def format_ring(number):
+    """Return the least output of corosync-quorumtool."""
+    fields = f"Node ID: 1\nRing ID: 1.{number:x}\nQuorate: Yes\nFlags: Quorate\n"
+    return f"{fields}Total votes: 1\nQuorum: 1\n 1 1 a\n"
+
+
 def format_cib(world, node):
     cluster, service = world.cluster, world.service
     cib = cluster.get_own_seat(node).minority or cluster.cib
@@ -48,16 +60,31 @@ def format_cib(world, node):
         nodes="".join(f'<node id="{get_id(name)}" uname="{name}"/>' for name in world.nodes),
         min_copies=world.min_copies,
         service=f"<primitive {_SERVICE}/>" if service else "",
-        holds="",
+        holds="".join(service.holds.values()) if service else "",
         mark=6 if world.is_migrated else 5,
         states="".join(_format_state(world, name) for name in world.nodes),
     )
 
 
+def format_status(world):
+    """Return the output of crm_mon."""
+    nodes = (
+        _NODE.format(
+            name,
+            get_id(name),
+            str(seat.is_online and not seat.is_lost).lower(),
+            str(seat.is_lost or seat.is_unclean).lower(),
+        )
+        for name, seat in world.cluster.seats.items()
+    )
+    events = map(_PENDING.format, sorted(world.fencer.requests))
+    return _STATUS.format(nodes="".join(nodes), events="".join(events))
+
+
 def _format_state(world, name):
     seat, service = world.cluster.seats[name], world.service
     is_present = name in world.cluster.list_present()
-    has_history = service and seat.role is not None
+    has_history = seat.is_service_probed
     return _STATE.format(
         id=get_id(name),
         name=name,
@@ -65,7 +92,7 @@ def _format_state(world, name):
         crmd="online" if is_present else "offline",
         join="member" if is_present else "down",
         expected="member" if seat.is_expected else "down",
-        history=_HISTORY.format("start" if service.holder == name else "stop") * bool(has_history)
-        if service
+        history=_HISTORY.format("start" if service.holder == name else "stop")
+        if has_history
         else "",
     )

@@ -6,17 +6,18 @@ from xml.etree.ElementTree import XML
 
 from greenlet import getcurrent
 
-from muster_agent.fence import commits
-from muster_agent.postgresql.election import refusal
+from muster_agent.fence import commits, demand, proof
+from muster_agent.postgresql.election import fence_commands
 from muster_agent.postgresql.programs import StepError
 from muster_common.host.runner import RunResult
 from muster_common.model.fence_exchange import Request
+from muster_common.pacemaker import live
+from muster_common.pacemaker.attributes import FENCE_WAITS
 from muster_common.safety import commit_fence
 from muster_sim.postgresql import documents
 from muster_sim.postgresql.kernel import Group
 
 _TIMEOUT = 90.0  # seconds for one request
-_TRIES = 2  # on each member
 
 
 class Fencer:
@@ -49,15 +50,17 @@ class Fencer:
         def is_off():
             return self.stopped_at.get(target.name, -1) >= began
 
-        for name in (each for each in peers for _ in range(_TRIES)):
+        for name in peers:
             agent = Agent(self._world, self._world.nodes[name], target)
             is_proven = agent.run(lambda: is_off() or self._kernel.now > began + _TIMEOUT)
             if is_off():
                 cluster.note_fence(target)
             elif is_proven:
+                heal = partial(cluster.heal, target, cluster.seats[target.name])
                 cluster.cast_out(target)
+                self._kernel.later(self._random.choice((0.5, 3, 15, 60)), heal)
             elif self._kernel.now <= began + _TIMEOUT:
-                self._kernel.sleep(1)
+                self._kernel.sleep(0.5)
                 continue
             break
         else:
@@ -82,7 +85,7 @@ class Fencer:
 
 
 class Agent:
-    """One run of the fence agent. This is its runner, and its channel to the supervisors."""
+    """One run of the fence agent. This is its channel to the supervisors."""
 
     own_id = 1
 
@@ -93,28 +96,35 @@ class Agent:
     def run(self, is_over):
         """Return True if the agent has its proof, and the fencer gets that result."""
         node, outcomes, seat = self._node, [], self._cluster.seats[self._node.name]
+        kernel = self._kernel
 
         def seek():
-            fence = commits.CommitFence(self._target.name, self, self)
-            outcomes.append(fence._prove(SimpleNamespace(wait=self._kernel.sleep)))
+            fence = commits.CommitFence(self._target.name, run_program, self)
+            kernel.start(group, watch, is_leader=False)
+            if fence.search.run(kernel.sleep):
+                fence.conclude(is_proven=True)
+                outcomes.append(True)
+
+        def watch():
+            """Do what the agent does between two reads of EC2."""
+            try:
+                while True:
+                    demand.require(run_program, self._target.name)
+                    kernel.sleep(1.5)
+            except demand.WithdrawnError as withdrawn:
+                self._world.tell(node, withdrawn.sentence)
+                outcomes.append(False)
 
         def is_lost():
             return seat.is_lost or self._cluster.seats[node.name] is not seat
 
         if not node.is_on or is_lost():
             return False
-        group = self._kernel.start(Group(node, "fence"), seek, self._world.random.uniform(0.1, 0.3))
-        while outcomes != [True] and not is_over() and not is_lost():
-            self._kernel.sleep(0.2)
-        self._kernel.end(group)
-        return outcomes == [True] and not is_lost()
-
-    def __call__(self, argv, **_):
-        self._kernel.sleep(self._world.random.uniform(0.01, 0.05))
-        if argv[0] == "cibadmin":
-            return RunResult(0, documents.format_cib(self._world, self._node), "")
-        request = Request.decode(" ".join(argv[-5:]).encode())
-        return RunResult(0 if confirm(self._world, request) else 1, "", "")
+        group = kernel.start(Group(node, "fence"), seek, self._world.random.uniform(0.1, 0.3))
+        while not outcomes and not is_over() and not is_lost():
+            kernel.sleep(0.2)
+        kernel.end(group)
+        return outcomes[:1] == [True] and not is_lost()
 
     @property
     def members(self):
@@ -125,7 +135,7 @@ class Agent:
 
         def answer(node):
             self._cluster.await_token()
-            reply = request.encode_reply(is_confirmed=confirm(world, request))
+            reply = request.encode_reply(is_confirmed=confirm(request))
             self._cluster.await_token()
             if node.name in self._cluster.list_ring(self._node):
                 self._inbox.append((documents.get_id(node.name), reply))
@@ -144,20 +154,56 @@ class Agent:
         return received
 
 
-def confirm(world, request):
+def confirm(request):
     """Return True if the caller's node confirms."""
-    node = getcurrent().node
     try:
-        if obstacles := commit_fence.obstacles(XML(documents.format_cib(world, node))):
-            raise StepError("; ".join(obstacles))
-        refusal.confirm(node.create_server(), request)
-    except (StepError, OSError) as declined:
-        world.tell(node, f"declines: {declined}")
+        fence_commands.answer(live.Tools(run_program, 10), getcurrent().node.name, request)
+    except (StepError, OSError):
         return False
     return True
 
 
+def run_program(argv, **_):
+    """Run one of the programs that a fence needs, on the caller's node."""
+    node = getcurrent().node
+    world, printed = node.world, ""
+    world.kernel.sleep(world.random.uniform(0.01, 0.05))
+    match argv:
+        case ["cibadmin", "--query", *_]:
+            printed = documents.format_cib(world, node)
+        case ["cibadmin", "--modify", *_, change]:
+            if not world.service.hold(node, XML(change)):
+                return RunResult(1, "", "No such device or address")
+        case ["crm_mon", *_]:
+            printed = documents.format_status(world)
+        case ["crmadmin", *_]:
+            world.service.notify(node)
+        case ["corosync-cfgtool", "-k", number]:
+            world.cluster.expel(next(x for x in world.nodes if documents.get_id(x) == int(number)))
+        case ["attrd_updater", name, change] if FENCE_WAITS in name:
+            world.tell(node, f"{name} {change}")
+        case ["systemd-run", *_, "refuse", _, _, _, _]:
+            return RunResult(int(not confirm(Request.decode(" ".join(argv[-5:]).encode()))), "", "")
+        case ["attrd_updater" | "systemd-run", *_]:
+            pass
+        case _:
+            raise NotImplementedError(f"{__file__} has no {argv}")
+    return RunResult(0, printed, "")
+
+
+def _find_server(cib, _node):
+    if obstacles := commit_fence.obstacles(cib):
+        raise StepError("; ".join(obstacles))
+    return getcurrent().node.create_server()
+
+
+_TIME = SimpleNamespace(
+    monotonic=lambda: getcurrent().node.world.kernel.now,
+    time=lambda: getcurrent().node.world.kernel.wall,
+)
 PATCHES = (
-    (commits, "time", SimpleNamespace(monotonic=lambda: getcurrent().node.world.kernel.now)),
-    (commits.cluster, "membership", documents.read_membership),
+    *((module, "time", _TIME) for module in (commits, demand, proof)),
+    (proof, "_token", lambda: getcurrent().node.runtime.create_token(8)),
+    (proof.cluster, "membership", documents.read_membership),
+    (fence_commands, "_find_server", _find_server),
 )

@@ -14,6 +14,7 @@ from greenlet import getcurrent
 
 from muster_agent.postgresql import actions, processes, programs, selinux, server, upkeep
 from muster_agent.postgresql.directory import replaced, storage
+from muster_agent.postgresql.markers import Markers
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.replication import discarded, prefix, wal_end
 from muster_agent.postgresql.rules import Position
@@ -21,6 +22,7 @@ from muster_agent.postgresql.runtime import Runtime
 from muster_agent.postgresql.settings import configuration, overrides, startup, tuning
 from muster_common import atomic_files
 from muster_common.errors import AgentError
+from muster_common.pacemaker.attributes import STOP_PENDING
 from muster_common.postgresql.options import NO_SECRET, Options
 from muster_sim.postgresql import fencer, restores, sql, tools
 from muster_sim.postgresql.database import (
@@ -133,9 +135,11 @@ class SimNode:
         self.files, self.runtime = Files(world.kernel), SimRuntime(self)
         self.postmaster, self.jobs, self.journal = None, {}, []
         self.is_on = self.is_full = self.is_isolated = False
+        self.is_ring_bound = True  # unlike a member of 0.6.0, by its declaration
         self.is_paused = False  # the whole machine
         self.is_hung = False  # its controller, while it is cut off
         self.is_deposed = False  # it has outlived a fence, and was not promoted since
+        self.has_mandate = True  # no fence has followed the last request to promote it
         self.has_spare_segment = False  # of a full volume
         self.lag = 0.0  # seconds by which WAL arrives late
         self.copies, self.clock_error = SimCopies(), 0.0
@@ -284,6 +288,11 @@ def _remove_tree(path):
     node.take_step()
 
 
+def _read_pending_stops(_markers):
+    transient = getcurrent().node.world.cluster.cib.transient
+    return " ".join(sorted(name for name, values in transient.items() if STOP_PENDING in values))
+
+
 def _log(_priority, text):
     node = getcurrent().node
     node.world.tell(node, text)
@@ -330,6 +339,7 @@ _PATCHES = (
     (overrides, "enforce", _do_nothing),
     (startup, "refusal", _do_nothing),
     (tuning.activity, "of_status", lambda _: ()),
+    (Markers, "read_pending_stops", _read_pending_stops),
     (upkeep, "run", lambda *_, **__: float("inf")),
 )
 

@@ -317,7 +317,8 @@ class Postmaster:
             self.fail(f"could not write to log file: {NO_SPACE}")
             return
         self.write(Entry.END_OF_RECOVERY)
-        self.data.minimum, self.node.is_deposed = self.data.end, False
+        self.data.minimum = self.data.end
+        self.node.is_deposed &= not self.node.has_mandate
         self._open_as_primary()
         self.world.note_promotion(self)
         self.kernel.later(self.random.uniform(0.5, 15), self.checkpoint)

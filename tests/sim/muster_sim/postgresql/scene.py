@@ -60,6 +60,7 @@ class Scene:
     def act(self, name, action, **arguments):
         """Return the exit status of an action."""
         self[name]
+        self.world.nodes[name].has_mandate |= action == "promote"
         return self.world.nodes[name].perform(action, 60, **arguments)
 
     def start_later(self, delay, name, action):

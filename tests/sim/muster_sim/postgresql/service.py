@@ -1,6 +1,10 @@
 """A second service, which Pacemaker runs on one node at a time."""
 
+from xml.etree.ElementTree import tostring
+
+from muster_common.safety import fence_holds
 from muster_sim.postgresql.kernel import Group, ViolationError
+from muster_sim.supervised.clock import EPOCH
 
 RUNS_TWICE = "the second service runs twice"
 
@@ -11,6 +15,44 @@ class Service:
         self.running = set()  # the nodes where it really runs
         self.holder = None  # the one where Pacemaker's history has it
         self.is_moving = False
+        self.holds = {}  # the constraints, by the node that they wait for
+        self._heard_at = 0.0  # when the DC's controller aborts its transition for the last one
+
+    def hold(self, node, change):
+        """Apply the fence agent's write, unless the node has no quorum."""
+        world, cluster = self._world, self._world.cluster
+        cluster.await_token()
+        if cluster.get_own_seat(node).is_lost or not cluster.is_quorate:
+            return False
+        [found] = fence_holds.read(change).values()
+        if not self.holds:
+            self._heard_at = self._kernel.now + world.random.choice((0, 0.5, 5))
+        text = self.holds[found.target] = tostring(change.find(".//rsc_ticket"), "unicode")
+        world.tell(node, f"holds the service for {found.target}")
+        world.counts["holds"] += 1
+        self._kernel.later(0, lambda: self._release(found, text))
+        return True
+
+    def notify(self, node):
+        """Let a node's controller read its messages. The DC is the first member."""
+        if node.name == min(self._world.cluster.list_present()):
+            self._heard_at = 0.0
+
+    def _release(self, hold, text):
+        """Do what muster-late-stop does: delete the hold, some time after a proof."""
+        world, name = self._world, hold.target
+
+        def has_proof():
+            seat = world.cluster.seats[name]
+            is_back = seat.is_service_probed and not (seat.is_lost or seat.is_unclean)
+            is_off = world.fencer.stopped_at.get(name, -1) + EPOCH >= hold.since + 1
+            return is_off or (is_back and name not in world.fencer.requests)
+
+        self._kernel.wait(has_proof)
+        self._kernel.sleep(world.random.choice((0.1, 2, 10)))
+        if self.holds.get(name) == text:
+            del self.holds[name]
+            world.tell(None, f"the hold for {name} is released")
 
     def take_step(self):
         """Do the controller's next action for it. Return False if there is none."""
@@ -23,9 +65,10 @@ class Service:
         names = [
             name for name in sorted(cluster.list_present()) if not cluster.seats[name].is_leaving
         ]
-        if names:
+        is_held = self.holds and self._kernel.now >= self._heard_at
+        if is_due := bool(names and not is_held):
             self._execute(self._world.random.choice(names), is_start=True)
-        return bool(names)
+        return is_due
 
     def probe(self, name):
         if name in self.running:
