@@ -99,7 +99,7 @@ def obstacles(cib: Element) -> tuple[str, ...]:
         path = f"{below}/nvpair[@name='{name}']"
         return [each.get("value", "") for owner in owners for each in owner.iterfind(path)]
 
-    clone = [each for each in tops if each.tag != "group" and database in each]
+    clone = [each for each in tops if each.tag != "group" and database in [*each]]
     notifications = values("notify", clone) or values("notify", defaults)
     setup = Setup(
         size=len(cib_reader.node_names(cib)),

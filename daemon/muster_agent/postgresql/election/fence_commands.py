@@ -53,7 +53,9 @@ def answer(tools: live.Tools, node: str, request: Request) -> None:
 def _require_hold(tools: live.Tools, cib: ElementTree.Element, node: str, target: str) -> None:
     states = cib.iterfind("status/node_state")
     ring = cluster.membership()
-    present = {x.get("uname", "") for x in states if ring and x.get("id") in map(str, ring.votes)}
+    present = {
+        x.get("uname", "") for x in states if ring and x.get("id", "") in map(str, ring.votes)
+    }
     if unheld := fence_holds.list_unheld(cib, target, present):
         raise StepError(f"nothing holds {min(unheld)} yet, which it may run")
     if target in fence_holds.read(cib):
