@@ -11,6 +11,7 @@ import time
 from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -120,7 +121,7 @@ class Members:
         monkeypatch.setattr(Pacemaker, "read", lambda _: self.view())
         monkeypatch.setattr(Pacemaker, "publish", publish)
         monkeypatch.setattr(Pacemaker, "set_score", lambda *_: None)
-        monkeypatch.setattr(Pacemaker, "read_ring", lambda _: 7)
+        monkeypatch.setattr(Pacemaker, "read_ring", lambda _: SimpleNamespace(ring=7, votes={}))
         monkeypatch.setattr(Pacemaker, "declare_ring_bound", lambda *_: None)
         monkeypatch.setattr(View, "is_settled", lambda _: self.is_settled)
 

@@ -7,12 +7,16 @@ import pytest
 from muster_agent import ocf
 from muster_agent.postgresql import primary
 from muster_agent.postgresql.election import refusal
+from muster_agent.postgresql.election.mandate import ANNOUNCED
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rules import Voters
 from muster_agent.postgresql.server import Server
 from muster_agent.postgresql.settings import configuration
+from muster_common.corosync.quorumtool import RING_STEP
 from muster_common.model.fence_exchange import Request, digest
 from muster_sim.postgresql import fencer
+from muster_sim.postgresql.database import RUN
+from muster_sim.postgresql.documents import format_ring
 from muster_sim.postgresql.scene import Scene
 
 
@@ -26,7 +30,7 @@ def lose(scene, names):
         seat = scene.cluster.seats[name]
         seat.is_lost, seat.minority = True, scene.cluster.cib.copy()
         scene.world.nodes[name].is_hung = True
-    scene.cluster.ring += 1
+    scene.cluster.ring += RING_STEP
     scene.cluster._touch()
 
 
@@ -170,6 +174,31 @@ def test_promotion_that_was_announced_before_a_fence_fails_after_the_return():
     play(script)
 
 
+@pytest.mark.parametrize(("leaving", "status"), [("a", ocf.SUCCESS), ("ae", ocf.ERR_GENERIC)])
+def test_promotion_outlasts_one_departure_as_when_the_former_primary_shuts_down(leaving, status):
+    def script(scene):
+        assert scene.act("a", "demote") == ocf.SUCCESS
+        scene.cluster._announce(scene.c)
+        scene["c"]
+        for node in map(scene.world.nodes.get, leaving):
+            node.power_off()
+            scene.cluster._remove(node)
+        assert scene.act("c", "promote") == status
+
+    play(script, 5)
+
+
+def test_promotion_that_was_announced_in_a_minority_fails_in_the_next_ring():
+    def script(scene):
+        assert scene.act("a", "demote") == ocf.SUCCESS
+        lose(scene, "c")
+        scene.c.files.put(f"{RUN}/{ANNOUNCED}", format_ring(scene.cluster.ring, "c").encode())
+        scene.cluster.readmit(scene.c)
+        assert scene.act("c", "promote") == ocf.ERR_GENERIC
+
+    play(script)
+
+
 def test_closed_standby_is_stopped_for_its_refusal(monkeypatch):
     def script(scene):
         monkeypatch.setattr(Server, "is_closed", property(lambda server: server.node == "c"))
@@ -252,5 +281,20 @@ def test_late_write_of_a_fenced_primary_does_not_outrank_the_promotion(is_restor
         assert pacemaker.read().record.primary == "b"
         with pytest.raises(StepError, match="changed the record"):
             pacemaker.amend(view.record, late)
+
+    play(script)
+
+
+def test_late_restore_of_a_fenced_standby_does_not_outrank_the_promotion():
+    def script(scene):
+        assert scene.act("a", "demote") == ocf.SUCCESS
+        view = scene["c"].pacemaker.read()
+        lose(scene, "c")
+        assert fence(scene, "c")
+        assert scene.act("b", "promote") == ocf.SUCCESS
+        scene.kernel.sleep(30)
+        scene["c"].pacemaker.swap(replace(view.record, generation="restored", primary="c"), view)
+        scene.cluster.readmit(scene.c, has_winning_cib=True)
+        assert scene["b"].pacemaker.read().record.primary == "b"
 
     play(script)

@@ -4,6 +4,7 @@ import pytest
 
 from muster_agent import ocf
 from muster_agent.postgresql.pacemaker import NEVER, View
+from muster_common.corosync.quorumtool import RING_STEP
 from muster_sim.postgresql.scene import Scene
 
 
@@ -34,7 +35,7 @@ def test_no_standby_is_promoted_beside_a_primary_that_was_lost_during_its_demoti
         seat = scene.cluster.seats["a"]
         seat.is_lost, seat.is_expected, seat.pending = True, False, "demote"
         seat.minority, scene.a.is_hung = scene.cluster.cib.copy(), True
-        scene.cluster.ring += 1
+        scene.cluster.ring += RING_STEP
         scene.cluster._touch()
         scene.kernel.sleep(1)
         assert scene.act("b", "promote") == ocf.ERR_GENERIC

@@ -5,6 +5,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 COMMAND = ("corosync-quorumtool", "-s")
+RING_STEP = (
+    4  # a ring's number exceeds the last of each of its members by at least this (totemsrp.c)
+)
 
 _FIELD = re.compile(r"^([A-Za-z ]+): *(.*)$", re.MULTILINE)
 _ROW = re.compile(r"^ *(\d+) +(\d+) +\S", re.MULTILINE)

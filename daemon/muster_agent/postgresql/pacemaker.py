@@ -9,6 +9,7 @@ from muster_agent import cluster
 from muster_agent.postgresql import programs
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rules import Record
+from muster_common.corosync.quorumtool import Membership
 from muster_common.host.paths import Paths
 from muster_common.host.runner import ENVIRONMENT, RunResult
 from muster_common.messages.message import Message
@@ -104,10 +105,10 @@ class Pacemaker:
             raise RevertedError(why)
         return self._to_view(keeper.cib, copies)
 
-    def read_ring(self) -> int:
-        """Return the number of Corosync's ring right now; 0 without quorum."""
+    def read_ring(self) -> Membership | None:
+        """Return Corosync's ring right now; None without quorum."""
         ring = cluster.membership()
-        return ring.ring if ring is not None and ring.quorate else 0
+        return ring if ring is not None and ring.quorate else None
 
     def read_change_mark(self) -> object:
         """Return a value that differs soon after a change of the configuration. It runs no tool."""
@@ -236,10 +237,9 @@ class Pacemaker:
     def swap(self, record: Record, view: View, at: float | None = None) -> None:
         """Replace the record only if it is still the view's, however late the request arrives.
 
-        Its number is the time `at`, by default the present.
+        Only a promotion has a time `at` for its number: any other writer may have been fenced.
         """
-        is_incumbent = at is None and self.node in view.promoted
-        revision = self._count(record, view) if is_incumbent else self._number(record, at)
+        revision = self._count(record, view) if at is None else self._number(record, at)
         self._put(revision, view.record_text)
 
     def swap_deferred(self, record: Record, view: View, at: float) -> Revision:
@@ -271,10 +271,9 @@ class Pacemaker:
         """The id of the record's property set."""
         return attributes.REPLICATION + self.resource
 
-    def _number(self, record: Record, at: float | None, *, is_deferred: bool = False) -> Revision:
+    def _number(self, record: Record, at: float, *, is_deferred: bool = False) -> Revision:
         keeper, name = self.keeper, self.record_name
         former = keeper.copies.load().get(name, Revision(name)).number
-        at = keeper.now() if at is None else at
         return to_revision(name, record).numbered(former, at, is_deferred=is_deferred)
 
     def _count(self, record: Record, view: View) -> Revision:

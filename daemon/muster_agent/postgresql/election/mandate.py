@@ -1,6 +1,7 @@
 """A promotion holds only in the ring in which Pacemaker announced it (ADR 94).
 
-A fence needs a ring without the node, so no promotion outlives one.
+A fence needs a ring without the node, so no promotion outlives one. The very next ring counts too
+if it has only lost members: a former primary that shuts down leaves during the promotion.
 """
 
 from contextlib import suppress
@@ -22,7 +23,7 @@ class Mandate:
     """
 
     server: Server
-    ring: int
+    ring: quorumtool.Membership | None
     since: float
 
     @classmethod
@@ -37,12 +38,16 @@ class Mandate:
             )
             path.unlink()
             if ring is not None:
-                return cls(server, ring.ring, now - age)
+                return cls(server, ring, now - age)
         return cls(server, pacemaker.read_ring(), now)
 
     def require(self) -> None:
         """Raise StepError unless it still holds."""
-        if not (ring := self.server.pacemaker.read_ring()):
+        if (ring := self.server.pacemaker.read_ring()) is None:
             raise StepError("this node has lost quorum")
-        if ring != self.ring:
+        # A majority without this node would share a member with both rings, and take a step too.
+        if self.ring is None or not (
+            ring.ring - self.ring.ring in {0, quorumtool.RING_STEP}
+            and ring.votes.keys() <= self.ring.votes.keys()
+        ):
             raise StepError("a node has joined or left meanwhile, so this one may have been fenced")

@@ -69,7 +69,7 @@ def _require_only_quorum(mandate):
 
 
 def _number_at_the_write(pacemaker, record, _at, number=Pacemaker._number, **flags):
-    return number(pacemaker, record, None, **flags)
+    return number(pacemaker, record, pacemaker.keeper.now(), **flags)
 
 
 def _seek_until_the_return(search, wait, run=proof.Search.run):
@@ -98,16 +98,19 @@ DEFECTS = (
         "a promotion outlives a fence",
         world.LOST_COMMIT,
         ((Mandate, "require", _require_only_quorum),),
+        likely=(52,),
     ),
     Defect(
         "a promotion's record is numbered when it is written",
         world.LOST_COMMIT,
         ((Pacemaker, "_number", _number_at_the_write),),
+        likely=(117,),
     ),
     Defect(
         "any majority's refusals end a term",
         world.LOST_COMMIT,
         ((rules, "can_commit_without", lambda *_: False),),
+        likely=(383,),
     ),
     Defect(
         "nothing holds a lost node's service",

@@ -18,6 +18,7 @@ from muster_agent.postgresql.pacemaker import (
 )
 from muster_agent.postgresql.programs import StepError
 from muster_agent.postgresql.rules import Record
+from muster_common.corosync.quorumtool import RING_STEP
 from muster_common.pacemaker.attributes import RING_BOUND, STOP_PENDING
 from muster_common.records.revision import Revision
 from muster_common.records.snapshot import Snapshot
@@ -180,7 +181,7 @@ class SimCluster:
     def get_ring_number(self, node):
         if not (seat := self.get_own_seat(node)).is_lost:
             return self.ring
-        return seat.former_ring[0] + (self.kernel.now >= seat.stale_until)
+        return seat.former_ring[0] + RING_STEP * (self.kernel.now >= seat.stale_until)
 
     def is_barred(self, name):
         """Return True if Pacemaker would not run the database on a node."""
@@ -205,7 +206,7 @@ class SimCluster:
         """Add a node that has booted. A fence that is pending for it goes on."""
         self._forget(node)
         node.is_on = True
-        self.ring += 1
+        self.ring += RING_STEP
         self.outcasts.pop(node.name, None)
         self.seats[node.name] = Seat(is_online=True, is_expected=True)
         self.world.tell(node, "joins")
@@ -220,7 +221,7 @@ class SimCluster:
         """Let a lost node return without a boot. Fenced or not, Pacemaker takes it for healthy."""
         former = self.outcasts.pop(node.name, None) or self.seats[node.name]
         node.is_isolated = node.is_hung = False
-        self.ring += 1
+        self.ring += RING_STEP
         self._forget(node)
         self.seats[node.name] = Seat(
             is_online=True,
@@ -262,7 +263,7 @@ class SimCluster:
             if self.seats[node.name] is seat and not seat.is_lost:
                 seat.former_ring = self.ring, self.list_present()
                 seat.is_lost, seat.minority = True, self.cib.copy()
-                self.ring += 1
+                self.ring += RING_STEP
                 self._touch()
                 if node.is_on:
                     self.kernel.later(0, partial(self._give_up, node, seat))
@@ -325,7 +326,7 @@ class SimCluster:
         self._remove(node)
 
     def _remove(self, node):
-        self.ring += node.name in self.list_present()
+        self.ring += RING_STEP * (node.name in self.list_present())
         self._forget(node)
 
     def _forget(self, node):
@@ -539,7 +540,8 @@ class SimCluster:
         self.kernel.wait(lambda: not node.is_paused or seat.is_lost)
         if not seat.is_lost and RUN in node.files.contents:
             node.has_mandate = True
-            node.files.put(f"{RUN}/{ANNOUNCED}", documents.format_ring(self.ring).encode())
+            printed = documents.format_ring(self.ring, self.list_present())
+            node.files.put(f"{RUN}/{ANNOUNCED}", printed.encode())
 
     def _is_aborted(self, chosen):
         """A change aborts a transition, but sometimes only after its next action has begun."""

@@ -45,10 +45,11 @@ def read_membership():
     return Membership(ring, bool(flags), flags, votes, get_id(node.name), len(votes), needed)
 
 
-def format_ring(number):
+def format_ring(number, names):
     """Return the least output of corosync-quorumtool."""
     fields = f"Node ID: 1\nRing ID: 1.{number:x}\nQuorate: Yes\nFlags: Quorate\n"
-    return f"{fields}Total votes: 1\nQuorum: 1\n 1 1 a\n"
+    rows = "".join(f" {get_id(name)} 1 {name}\n" for name in sorted(names))
+    return f"{fields}Total votes: 1\nQuorum: 1\n{rows}"
 
 
 def format_cib(world, node):
