@@ -82,14 +82,14 @@ def cut_corosync_and_hang(world, node):
     cut_corosync(world, node)
 
 
-def pause(world, node):
+def pause(world, node, seconds=None):
     """Suspend the whole machine, perhaps in the middle of a job."""
     if node.is_on and not node.is_paused:
         node.is_paused, node.is_hung = True, world.random.random() < 0.5
         if node.postmaster is not None:
             node.postmaster.is_frozen = True
         cut_corosync(world, node)
-        seconds = world.random.uniform(4, 30)
+        seconds = seconds or world.random.uniform(4, 30)
         world.kernel.later(seconds, lambda: node.is_paused and world.cluster.resume(node))
 
 
@@ -297,6 +297,89 @@ def _set_trap(world, name, left, fault):
     world.traps.append(observe)
 
 
+# --- sequences that chance rarely produces; unlike the others, these return only at their end ---
+
+
+def pause_candidate_until_fenced(world, node):
+    """It returns at once, and goes on with its promotion."""
+    if _pause_candidate(world, node, steps=0):
+        world.cluster.resume(node)
+        _return(world, node)
+
+
+def pause_candidate_that_catches_up(world, node):
+    """It writes its record after the successor's, and returns with the winning CIB, alone."""
+    node.lag = 8
+    _for_a_while(world, lambda: setattr(node, "lag", 0.0))
+    world.commit()
+    if not _pause_candidate(world, node, steps=1):
+        return
+    node.lag = 0.0
+    commits = len(world.commits)
+    _watch(world, lambda: len(world.commits) > commits, 15)
+    world.cluster.resume(node)
+    world.kernel.sleep(4)
+    others = [each for each in world.nodes.values() if each is not node]
+    pairs = [_block(world, node, each) for each in others]
+    world.commit()
+    world.kernel.sleep(0.5)
+    for each in others:
+        inflict(world, kill_server, each)
+    _return(world, node, has_winning_cib=True)
+    world.cluster.prefer(node.name)
+    _watch(world, lambda: world.find_primary() is not None, 60)
+    world.cluster.prefer(None)
+    world.cut.difference_update(pairs)
+
+
+def cut_off_primary_with_a_voter(world, node):
+    """Of five nodes, one stops voting, so that a single standby completes a commit."""
+    primary, cluster = world.find_primary(), world.cluster
+    if primary is None or len(world.nodes) < 5:
+        return
+    voter = world.random.choice([x for x in world.nodes.values() if x not in {node, primary.node}])
+    pair = _block(world, node, primary.node)
+    if _watch(world, lambda: cluster.cib.record.voters.acks == 1, 30):
+        inflict(world, cut_corosync_and_hang, primary.node)
+        inflict(world, cut_corosync_and_hang, voter)
+        if _watch(world, lambda: voter.is_deposed and primary.node.is_deposed, 10):
+            _return(world, voter)
+    world.cut.discard(pair)
+
+
+def _pause_candidate(world, node, steps):
+    """Return True once a node has been paused after some steps of its promotion, and fenced."""
+
+    def is_due():
+        seat = world.cluster.seats[node.name]
+        return seat.pending == "promote" and seat.action.steps >= steps
+
+    world.cluster.prefer(node.name)
+    if is_promoting := _watch(world, is_due, 30):
+        world.tell(node, "FAULT: pause")
+        pause(world, node, 30)
+    world.cluster.prefer(None)
+    return is_promoting and _watch(world, lambda: node.is_deposed, 10)
+
+
+def _watch(world, condition, seconds):
+    """Like `Kernel.wait`, but quick enough to act inside a promotion."""
+    until = world.kernel.now + seconds
+    while not condition() and world.kernel.now < until:
+        world.kernel.sleep(0.02)
+    return condition()
+
+
+def _return(world, node, *, has_winning_cib=False):
+    if node.is_on and world.cluster.get_own_seat(node).is_lost:
+        world.cluster.readmit(node, has_winning_cib=has_winning_cib)
+
+
+def _block(world, node, other):
+    world.cut.add(pair := frozenset((node.name, other.name)))
+    return pair
+
+
 def inflict(world, fault, node):
     world.tell(node, f"FAULT: {fault.__name__}")
     world.disturbed_at = world.kernel.now
@@ -309,6 +392,11 @@ SURVIVALS = (
     *(pause, pause_while_voters_change, flap, ambush_switchover),
 )
 HOST_FAULTS = (fail_host, reboot, fail_host_during_reboot, flap, ambush_switchover, move_service)
+AIMED = (
+    pause_candidate_until_fenced,
+    pause_candidate_that_catches_up,
+    cut_off_primary_with_a_voter,
+)
 NUISANCES = (
     *(block_port, delay_wal, delay_attributes, fill_volume, kill_job, kill_backend, delay_replay),
     *(run_batch, outrun_standbys, damage_primary),

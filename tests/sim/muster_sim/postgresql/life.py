@@ -23,6 +23,7 @@ _CLUSTERS = (
     *((3, False, False), (3, True, False), (3, True, False), (5, True, False)),
     *((3, True, True), (3, True, True), (5, True, True), (5, True, True)),
 )
+_BLOCK = 2 * len(_CLUSTERS)  # successive seeds: each cluster with and without a second service
 _UNMIGRATED = 0.15  # the share of low marks that never rise
 _WAITING = 60.0  # seconds without a primary after which an administrator looks at it
 
@@ -33,6 +34,8 @@ def live(seed, *, transcript=False):
     world = World(seed, transcript=transcript, size=size, is_migrated=is_migrated)
     life = Life(world)
     world.service = Service(world) if seed // len(_CLUSTERS) % 2 else None
+    if holds_stops and seed // _BLOCK % 4 == 3:
+        life.opening = faults.AIMED[seed // (4 * _BLOCK) % len(faults.AIMED)]
     world.kernel.later(0, life.run_without_stops if holds_stops else life.run)
     problem = ""
     with patched():
@@ -52,6 +55,7 @@ class Life:
     def __init__(self, world):
         self._world, self._kernel, self._random = world, world.kernel, world.random
         self.calm_at, self.recovered_at = 0.0, None
+        self.opening = None  # the first fault, which strikes a standby
 
     def found(self, *, waits=True):
         world = self._world
@@ -80,6 +84,10 @@ class Life:
             node.clock_error = random.uniform(-1, 1)
         self.found()
         world.fencer.holds_stops = True
+        if self.opening:
+            standbys = [x for x in world.nodes.values() if x is not world.find_primary().node]
+            faults.inflict(world, self.opening, random.choice(standbys))
+            self._kernel.sleep(random.uniform(5, 20))
         watcher = self._kernel.start(Group(None, "watcher"), lambda: availability.watch(world))
         kinds = [*random.sample(faults.HOST_FAULTS, 3), *random.sample(faults.SURVIVALS, 2)]
         kinds += [random.choice(faults.FAILOVERS), random.choice(faults.NUISANCES), faults.ambush]
