@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from muster_agent import ocf
 from muster_common import process
 from muster_common.pacemaker import live
-from muster_common.pacemaker.attributes import FENCE_ERROR, LACKS, PROBING
+from muster_common.pacemaker.attributes import FENCE_ERROR, FENCE_HOLD, LACKS, PROBING
 
 if TYPE_CHECKING:
     from xml.etree.ElementTree import Element
@@ -68,6 +68,29 @@ def is_managed(resource: str) -> bool | None:
     root = _status()
     resources = crm_mon.resources(root) if root is not None else ()
     return next((each.managed for each in resources if each.primitive == resource), None)
+
+
+def require_no_fence_hold() -> None:
+    """Raise AgentError if a lost node may still run the resource, although Pacemaker starts it.
+
+    pcs has then undone the hold (ADR 94). It is written back, or Pacemaker would try each node.
+    """
+    if FENCE_HOLD not in _run(*live.query_ticket_states()):
+        return
+    from xml.etree import ElementTree
+
+    from muster_common.errors import AgentError
+    from muster_common.messages.cluster.fence_holds import HELD
+    from muster_common.safety import fence_holds
+
+    try:
+        cib = ElementTree.fromstring(_run(*live.query_cib(local=True)))  # noqa: S314 - root's
+    except ElementTree.ParseError:
+        raise AgentError(HELD(resources=ocf.resource(), node="a node"), ocf.ERR_GENERIC) from None
+    if node := fence_holds.list_held(cib).get(ocf.resource().partition(":")[0]):
+        for copy in fence_holds.list_reverted(cib)[:1]:  # it raises the epoch that another needs
+            _run(*fence_holds.restore(cib, copy))
+        raise AgentError(HELD(resources=ocf.resource(), node=node), ocf.ERR_GENERIC)
 
 
 def publish(attribute: str, value: str) -> None:

@@ -108,6 +108,8 @@ class DataNode:
         return errors.getvalue().strip().rpartition("\n")[2].partition(":")[0]
 
     def _run(self, words, **options):
+        if words[-1] == "/cib/status/tickets":
+            return CompletedProcess(words, 105, "", "No such device or address")
         self.commands.append(words)
         if (program := Path(words[0]).name) == "cp":
             return self._real_run(words, **options)

@@ -151,6 +151,8 @@ class Node:
         return "".join(f"{name}={value}\n" for name, value in shown.items())
 
     def systemctl(self, words, timeout, **_):
+        if words[-1] == "/cib/status/tickets":
+            return subprocess.CompletedProcess(words, 105, "", "No such device or address")
         verb = " ".join(words[1:]).partition(" -- ")[0]
         if self.now < self.silent_until:
             return subprocess.CompletedProcess(words, 1, "", "Connection reset by peer")

@@ -42,7 +42,7 @@ def _declare(package: str, names: str, use: Use = Use.ALWAYS, rhel: str = "") ->
 PACEMAKER = _declare("pacemaker", "crm_node") + _declare(
     "pacemaker-cli-utils",
     "attrd_updater cibadmin crm_attribute crm_diff crm_mon crm_resource crm_simulate"
-    " crm_verify crmadmin stonith_admin",
+    " crm_ticket crm_verify crmadmin stonith_admin",
     rhel="pacemaker-cli",
 )
 _SHELL = _declare("dash", "sh", rhel="bash")

@@ -20,6 +20,7 @@ Command = tuple[str, ...]
 Failure = Callable[[Command, str], Exception]
 """Makes the caller's error from a command and the reason why it failed."""
 
+NO_SUCH_OBJECT = 105  # an exit status of the tools
 SIMULATION_TIMEOUT = 120.0  # seconds for each run of the scheduler on a large cluster
 
 # --- attributes -----------------------------------------------------------------------------------
@@ -127,6 +128,16 @@ def set_admin_epoch(epoch: int) -> Command:
     return ("cibadmin", "--modify", "--xml-text", f'<cib admin_epoch="{epoch}"/>')
 
 
+def set_ticket_attribute(ticket: str, name: str, value: str) -> Command:
+    """Write to a ticket's state. With cibadmin, Pacemaker 3 would hold an election."""
+    return ("crm_ticket", "--ticket", ticket, "--set-attr", name, "--attr-value", value)
+
+
+def delete_ticket_state(ticket: str) -> Command:
+    """Delete a ticket's state; it ends with `NO_SUCH_OBJECT` if there is none."""
+    return ("crm_ticket", "--ticket", ticket, "--cleanup")
+
+
 def _text(element: Element) -> str:
     from xml.etree.ElementTree import tostring
 
@@ -218,6 +229,11 @@ def forget_node(node: str) -> Command:
 def query_cib(*, local: bool = False) -> Command:
     """Print the CIB with its status. This node's own copy is available without a DC."""
     return ("cibadmin", "--query", *(("--local",) if local else ()))
+
+
+def query_ticket_states() -> Command:
+    """Print the tickets' states; it fails if there are none."""
+    return ("cibadmin", "--query", "--xpath", "/cib/status/tickets")
 
 
 def query_status(*, fence_history: bool = False) -> Command:

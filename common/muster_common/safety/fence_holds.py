@@ -1,4 +1,4 @@
-"""The hold that keeps a lost node's other resources stopped after a commit fence (ADR 94). Pure.
+"""The hold that keeps a lost node's other resources stopped after a commit fence (ADR 94).
 
 Such a fence proves nothing about them, but Pacemaker would start them elsewhere. A hold makes them
 depend on a ticket that nobody grants, so Pacemaker enforces it without muster. Its policy is
@@ -6,6 +6,10 @@ depend on a ticket that nobody grants, so Pacemaker enforces it without muster. 
 
 A node's history cannot prove that it does not run a resource: it may have begun a start without
 recording it. The only proof is that the resource is active on members that are present.
+
+pcs can push a configuration that it has read before the hold. So the CIB's status has a *copy*,
+which is written before the constraint, and deleted before it. muster's agents start nothing that
+the copy names, and the constraint is written back from it.
 """
 
 from collections.abc import Collection, Iterable
@@ -19,6 +23,7 @@ from muster_common.pacemaker.values import is_false
 from muster_common.safety import commit_fence
 
 _CONSTRAINTS = "configuration/constraints"
+_STATES, _COPY = "status/tickets/ticket_state", "hold"  # that attribute has ticket and resources
 _ENGINES = frozenset({"docker", "podman", "rkt"})
 # Pacemaker takes a probe that finds no software or configuration for a stopped resource.
 _INACTIVE = frozenset({("stop", "0"), ("monitor", "7"), ("monitor", "5"), ("monitor", "2")})
@@ -64,6 +69,16 @@ def read(cib: Element) -> dict[str, Hold]:
     return holds
 
 
+def read_copies(cib: Element) -> dict[str, Hold]:
+    """Return the copies of holds by their targets. A copy outranks its constraint."""
+    copies = {}
+    for each in cib.iterfind(_STATES):
+        ticket, *names = each.get(_COPY, "").split(" ")
+        if (found := _parse_ticket(ticket)) is not None and each.get("id") == found.constraint:
+            copies[found.target] = found._replace(resources=frozenset(names))
+    return copies
+
+
 def list_targets(tickets: Iterable[str]) -> list[str]:
     """Return the nodes that have a hold, from the tickets that crm_mon shows."""
     return sorted(each.target for each in map(_parse_ticket, tickets) if each is not None)
@@ -79,7 +94,8 @@ def _parse_ticket(name: str) -> Hold | None:
 
 def list_held(cib: Element) -> dict[str, str]:
     """Return each held resource, and each primitive in one, with a node that it waits for."""
-    targets = {name: each.target for each in read(cib).values() for name in each.resources}
+    holds = (*read(cib).values(), *read_copies(cib).values())
+    targets = {name: each.target for each in holds for name in each.resources}
     return targets | {
         primitive.get("id", ""): targets[top.get("id", "")]
         for top in cib.iterfind("configuration/resources/*")
@@ -164,23 +180,74 @@ def hold(
         token: letters and digits that no other fence uses.
         now: when the fence began, in seconds since 1970.
     """
-    wanted, earlier = Hold(target, token, int(now)), read(cib).get(target)
-    epoch = int(cib.get("admin_epoch", "0"))
-    change = Element("cib", admin_epoch=str(epoch + 1))
-    constraints = SubElement(SubElement(change, "configuration"), "constraints")
-    terms = {"id": wanted.constraint, "ticket": wanted.ticket, "loss-policy": "freeze"}
-    members = SubElement(SubElement(constraints, "rsc_ticket", terms), "resource_set")
-    members.set("id", f"{wanted.constraint}_set")
-    # The earlier ones are repeated, because their hold may be released at this moment.
-    for name in sorted({*resources, *(earlier.resources if earlier else ())}):
-        SubElement(members, "resource_ref", id=name)
-    return live.modify_at(f"/cib[@admin_epoch='{epoch}' and @have-quorum='1']", change)
+    return _write(cib, _extend(cib, Hold(target, token, int(now), frozenset(resources))), "true()")
+
+
+def write_copy(
+    cib: Element, target: str, resources: Collection[str], token: str, now: float
+) -> live.Command:
+    """Return the command that precedes `hold`, for the same arguments."""
+    wanted = _extend(cib, Hold(target, token, int(now), frozenset(resources)))
+    return live.set_ticket_attribute(wanted.constraint, _COPY, _format_copy(wanted))
+
+
+def restore(cib: Element, copy: Hold) -> live.Command:
+    """Return the command that writes a constraint back; it fails once the copy has changed."""
+    wanted = copy._replace(resources=_list_configured(cib, copy.resources))
+    return _write(cib, wanted, f"{_STATES}[@{_COPY}='{_format_copy(copy)}']")
+
+
+def list_reverted(cib: Element) -> list[Hold]:
+    """Return the copies whose constraint is missing, or is that of another fence."""
+    tickets = {each.ticket for each in read(cib).values()}
+    return [each for each in read_copies(cib).values() if each.ticket not in tickets]
+
+
+def end(tools: live.Tools, hold: Hold) -> None:
+    """Delete the copy, and then `release` the hold. Raises what the tools raise."""
+    if tools.attempt(deletion := delete_copy(hold.target)).code not in {0, live.NO_SUCH_OBJECT}:
+        tools.run(deletion)
+    tools.run(release(hold))
+
+
+def delete_copy(target: str) -> live.Command:
+    """Return the command that deletes the copy of a node's hold."""
+    return live.delete_ticket_state(FENCE_HOLD + target)
 
 
 def release(hold: Hold) -> live.Command:
-    """Return the command that deletes a hold, unless a later fence has renewed it."""
+    """Return the command that deletes a constraint, unless a later fence has renewed it."""
     which = f"@id='{hold.constraint}' and @ticket='{hold.ticket}'"
     return live.delete_at(f"/cib/{_CONSTRAINTS}/rsc_ticket[{which}]")
+
+
+def _format_copy(hold: Hold) -> str:
+    return " ".join((hold.ticket, *sorted(hold.resources)))
+
+
+def _extend(cib: Element, hold: Hold) -> Hold:
+    """Repeat the earlier resources, because their hold may be released at this moment."""
+    earlier = (each.get(hold.target, hold).resources for each in (read(cib), read_copies(cib)))
+    return hold._replace(resources=hold.resources.union(_list_configured(cib, *earlier)))
+
+
+def _list_configured(cib: Element, *names: frozenset[str]) -> frozenset[str]:
+    """Omit deleted resources, which only a copy can name: the schema would refuse them."""
+    known = {each.get("id") for each in cib.iterfind("configuration/resources//*")}
+    return frozenset(name for each in names for name in each if name in known)
+
+
+def _write(cib: Element, hold: Hold, condition: str) -> live.Command:
+    epoch = int(cib.get("admin_epoch", "0"))
+    change = Element("cib", admin_epoch=str(epoch + 1))
+    constraints = SubElement(SubElement(change, "configuration"), "constraints")
+    terms = {"id": hold.constraint, "ticket": hold.ticket, "loss-policy": "freeze"}
+    members = SubElement(SubElement(constraints, "rsc_ticket", terms), "resource_set")
+    members.set("id", f"{hold.constraint}_set")
+    for name in sorted(hold.resources):
+        SubElement(members, "resource_ref", id=name)
+    path = f"/cib[@admin_epoch='{epoch}' and @have-quorum='1' and {condition}]"
+    return live.modify_at(path, change)
 
 
 class _History:

@@ -49,9 +49,23 @@ def main() -> int:
 
             records.offer_copies()
         return ocf.SUCCESS if started.exists() else ocf.NOT_RUNNING
+    if action == "start" and _is_held():
+        return ocf.ERR_GENERIC
     if action == "start" or (action == "stop" and started.exists()):
         return _change(action, started)
     return ocf.SUCCESS
+
+
+def _is_held() -> bool:
+    from muster_agent import cluster
+    from muster_common.errors import AgentError
+
+    try:
+        cluster.require_no_fence_hold()
+    except AgentError as held:
+        ocf.report(held.sentence, held.code, held.fix)
+        return True
+    return False
 
 
 def _change(action: str, started: Path) -> int:

@@ -38,7 +38,8 @@ _TOOL = 10.0  # seconds
 def main() -> None:
     """Work until the node needs no stop and has no hold."""
     target, since = sys.argv[1:]
-    status = follow(Aftermath(Member(target, float(since), HardenedRunner())))
+    run = HardenedRunner()
+    status = follow(Aftermath(Member(target, float(since), run)))
     sys.stdout.flush()
     os._exit(status)  # the other thread may be inside OpenSSL, which an ordinary exit would unload
 
@@ -82,7 +83,7 @@ class Member:
         self.connections = ExitStack()
 
     def read(self) -> Loss | None:
-        """Return the state now. Raises HelperError."""
+        """Return the state now, and write back a hold that pcs has undone. Raises HelperError."""
         ring = cluster.membership()
         if ring is None or not ring.quorate:  # the target may have joined the majority
             return None
@@ -92,7 +93,10 @@ class Member:
         is_current = ring.own_id in fallback.joined(cib) and crm_mon.is_quorate(status)
         if not is_current or not crm_mon.has_fence_history(status):
             return None
-        target, hold = self._target, fence_holds.read(cib).get(self._target)
+        target = self._target
+        hold = (fence_holds.read(cib) | fence_holds.read_copies(cib)).get(target)
+        if hold is not None and hold in fence_holds.list_reverted(cib):
+            self._tools.attempt(fence_holds.restore(cib, hold))  # another member may be first
         presence = self._locate(ring, cib, status, hold)
         noted = fallback.list_commits_fenced(status).get(target, 0.0)
         since = hold.since if hold is not None else max(self._since, noted)
@@ -107,7 +111,7 @@ class Member:
 
     def release(self, hold: Hold, proof: str) -> None:
         """Delete a hold unless it has been renewed. Raises HelperError."""
-        self._tools.run(fence_holds.release(hold))
+        fence_holds.end(self._tools, hold)
         names = ", ".join(sorted(hold.resources))
         print(f"the fence of {hold.target} no longer holds {names}: {proof}", flush=True)
 

@@ -85,6 +85,9 @@ def _perform(
         elif not health_checks.is_unit_name(ocf.parameter("unit")):  # it cannot have been started
             return ocf.SUCCESS if action == "stop" else ocf.NOT_RUNNING
         elif action == "start":
+            from muster_agent import cluster
+
+            cluster.require_no_fence_hold()
             unit_actions.start(unit, check)
         elif action == "stop":
             from muster_agent.service import stopping

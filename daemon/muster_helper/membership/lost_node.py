@@ -47,12 +47,13 @@ def release_hold(
     Raises:
         HelperError: it has a hold, and is not terminated.
     """
-    if (hold := fence_holds.read(found.cib).get(member.name)) is None:
+    holds = fence_holds.read(found.cib) | fence_holds.read_copies(found.cib)
+    if (hold := holds.get(member.name)) is None:
         return
     if state not in {NodeCondition.OFFLINE, NodeCondition.UNCLEAN}:  # its rejoin will release it
         raise HelperError(FENCE_UNDER_WAY(node=member.name), refused=False)
     unless_terminated(found.host, member, state, instance_id, asked=asked)
-    live.Tools(found.host.run, _MON_TIMEOUT).run(fence_holds.release(hold))
+    fence_holds.end(live.Tools(found.host.run, _MON_TIMEOUT), hold)
     yield f"the resources of {member.name} may start elsewhere: {member.instance_id} is terminated"
 
 

@@ -8,9 +8,11 @@ import time
 
 import pytest
 
-from incidents import MUSTERD
+from application import list_holders
+from incidents import MUSTERD, stays
 from kinds.databases import TWO_TIERS
 from muster_common.messages.cloud.pending_stop import STOP_PENDING
+from muster_common.pacemaker.attributes import FENCE_HOLD
 from postgresql import CLUSTER, RESOURCE
 from repairs import is_quorate, reported
 from two_tiers import watched
@@ -233,6 +235,18 @@ def test_application_waits_across_a_change_of_the_dc(cluster, tiers):
     land_without_a_return(tiers, lost)
     tiers.await_application()
     finish_with_a_return(tiers, lost)
+
+
+def test_application_waits_although_earlier_constraints_are_pushed(cluster, tiers):
+    lost = tiers.arrange(together=True)
+    dc, file = cluster.dc(), "/run/earlier-constraints.xml"
+    cluster.run(dc, f"cibadmin --query --scope constraints > {file}")
+    tiers.await_commits(lost, kill(tiers, lost))
+    cluster.run(dc, f"cibadmin --replace --scope constraints --xml-file {file}")
+    constraints = "cibadmin --query --scope constraints"
+    cluster.until(lambda: FENCE_HOLD in cluster.run(dc, constraints), "the hold is back", 30)
+    stays(lambda: not tiers.processes() and not list_holders(tiers.lab), 10)
+    tiers.finish(lost)
 
 
 def test_application_starts_once_its_node_has_rejoined(tiers):

@@ -12,7 +12,11 @@ from tests.lab.scheduler.test_retries import NODES, dummy
 
 from muster.backup import merging
 from muster.errors import ClientError
-from muster_common.pacemaker import cluster_state, crm_mon, lasting
+from muster_agent import cluster as agent_cluster
+from muster_agent import ocf
+from muster_agent.data import __main__ as data_agent
+from muster_agent.service import __main__ as service_agent
+from muster_common.pacemaker import cluster_state, crm_mon, lasting, live
 from muster_common.safety import fence_holds
 from muster_spec.spec.loader import of_tables
 from musterd.status.subjects import recovery
@@ -189,6 +193,59 @@ def test_hold_outlasts_the_status_and_a_second_hold(cluster):
     assert cluster.places
     assert "app" not in {name for name, _ in cluster.roles}
     assert [x.resource for x in cluster.command(*fence_holds.release(first))] == ["app"]
+
+
+@pytest.fixture
+def reverted(cluster):
+    """A pcs command has read the configuration before the hold, and pushed it after the fence."""
+    before = tostring(cluster.prepare(LAYOUTS["shared disk"][0]).cib.find("configuration"))
+    copying = fence_holds.write_copy(cluster.cib, A, cluster.list_unheld(), "t1", NOW)
+    assert cluster.tool(*copying).code == 0
+    hold = cluster.hold()
+    assert without_devices(cluster.fence()) == FAILOVER
+    push = ("cibadmin", "--replace", "--scope=configuration", "--xml-text", before.decode())
+    assert cluster.tool(*push).code == 0
+    assert (fence_holds.read(cluster.cib), fence_holds.read_copies(cluster.cib)) == ({}, {A: hold})
+    return hold
+
+
+@pytest.fixture
+def start(cluster, monkeypatch, tmp_path):
+    """Return a function that asks an agent to start a resource, and returns its exit status."""
+    monkeypatch.setattr(agent_cluster, "_run", lambda *words: cluster.tool(*words).out)
+    monkeypatch.setattr(ocf, "STATE", str(tmp_path))
+    monkeypatch.setattr("sys.argv", ["agent", "start"])
+    monkeypatch.setenv("OCF_RESKEY_unit", "app")
+    monkeypatch.setenv("OCF_RESKEY_device", str(tmp_path / "disk"))
+    for step in ("service.unit_actions.start", "data.disk.prepare"):
+        monkeypatch.setattr(f"muster_agent.{step}", lambda *_: None)
+    monkeypatch.setattr("muster_agent.data.records.require_current_volume", lambda _: None)
+
+    def run(resource):
+        monkeypatch.setenv("OCF_RESOURCE_INSTANCE", resource)
+        return (service_agent if resource in {"app", "web"} else data_agent).main()
+
+    return run
+
+
+@pytest.mark.parametrize("resource", ["app", "d-disk"])
+def test_agent_refuses_to_start_what_pcs_has_released(cluster, reverted, start, resource, capsys):
+    assert (start(resource), start("web")) == (ocf.ERR_GENERIC, ocf.SUCCESS)
+    assert f"{resource} cannot start until {A} is off" in capsys.readouterr().err
+    assert fence_holds.read(cluster.cib) == {A: reverted}
+    assert cluster.settle() == []
+    assert fence_holds.list_targets(crm_mon.tickets(cluster.status())) == [A]
+    assert start(resource) == ocf.ERR_GENERIC  # a start that was under way at the write
+    for _ in (B, C):
+        fence_holds.end(live.Tools(lambda argv, **_: cluster.tool(*argv), 10), reverted)
+    assert ("app", "start") in {(each.resource, each.action) for each in cluster.settle()}
+    assert start(resource) == ocf.SUCCESS
+
+
+def test_released_hold_is_not_written_back(cluster, reverted):
+    late = fence_holds.restore(cluster.cib, reverted)
+    assert cluster.tool(*fence_holds.delete_copy(A)).code == 0
+    assert cluster.tool(*late).code != 0
 
 
 def test_write_is_valid_and_outranks_every_earlier_cib(cluster):

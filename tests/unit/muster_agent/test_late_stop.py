@@ -5,6 +5,7 @@ EC2 is the fake region. Node a follows up the fence of node c, which is the pair
 
 import asyncio
 import copy
+import os
 import re
 import sys
 import threading
@@ -12,6 +13,7 @@ import time
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from types import SimpleNamespace
+from xml.etree.ElementTree import XML
 
 import pytest
 
@@ -54,7 +56,7 @@ class Survivor(late_stop.Member):
         self.hold, self.noted, self.events = None, self.since, event(self.since)
         self.device = {"pcmk_host_map": f"a:{pair.own.instance_id};C:{pair.peer.instance_id}"}
         self.join, self.has_dc, self.dc_state, self.fencer = "member", "true", "S_INTEGRATION", ""
-        self.is_listed = True
+        self.is_listed, self.copy, self.environment = True, None, ""
         super().__init__("c", self.since, self.run)
         self.aftermath = Aftermath(self)
 
@@ -72,6 +74,14 @@ class Survivor(late_stop.Member):
             if self.hold is not None and argv == fence_holds.release(self.hold):
                 self.hold = None
             return RunResult(0, "", "")
+        if argv == fence_holds.delete_copy("c"):
+            self.copy = None
+            return RunResult(0, "", "")
+        if argv[:2] == ("cibadmin", "--modify"):
+            self.hold = fence_holds.read(XML(argv[-1]))["c"]
+            return RunResult(0, "", "")
+        if argv[0] == "systemctl":
+            return RunResult(0, f"Environment={self.environment}" * ("--value" not in argv), "")
         answers = {"cibadmin": self.cib, "crm_mon": self.status, "crmadmin": self.controller}
         return RunResult(0, answers[argv[0]](), "")
 
@@ -81,10 +91,14 @@ class Survivor(late_stop.Member):
             f"""<rsc_ticket id="{self.hold.constraint}" ticket="{self.hold.ticket}">
             <resource_set><resource_ref id="app"/></resource_set></rsc_ticket>"""
         )
+        copied = self.copy and (
+            f'<ticket_state id="{self.copy.constraint}" hold="{self.copy.ticket} app"/>'
+        )
         return f"""<cib><configuration><nodes><node id="3" uname="c"/></nodes><resources>
         <primitive id="fence" class="stonith" type="fence_muster">
         <instance_attributes>{options}</instance_attributes></primitive><primitive id="app"/>
         </resources><constraints>{hold or ""}</constraints></configuration><status>
+        <tickets>{copied or ""}</tickets>
         <node_state id="1" uname="a" join="{self.join}" crmd="online"/><node_state id="3" uname="c">
         <lrm><lrm_resources>{self.history}</lrm_resources></lrm></node_state></status></cib>"""
 
@@ -406,6 +420,16 @@ def test_rejoin_that_the_fences_result_undoes_releases_nothing(held):
     assert held.hold is not None
 
 
+@pytest.mark.parametrize("pushed", [None, Hold("c", "older", 1, frozenset({"app"}))])
+async def test_hold_that_pcs_has_reverted_is_written_back_until_the_proof(held, pushed):
+    held.copy, held.hold = held.hold, pushed
+    assert not await held.play()
+    assert held.hold == held.copy
+    await held.land(held.pair.peer)
+    assert await held.play(4)
+    assert (held.hold, held.copy) == (None, None)
+
+
 async def test_reads_slow_down_while_nothing_changes(held):
     await held.play(2)
     pauses = []
@@ -430,7 +454,7 @@ def program(node, monkeypatch):
     monkeypatch.setattr(sys, "argv", command[command.index(late_stop_unit.PROGRAM) :])
     monkeypatch.setattr(late_stop, "HardenedRunner", lambda: node.run)
     monkeypatch.setattr(late_stop, "ExitStack", lambda: node.connections)
-    monkeypatch.setattr(late_stop, "os", SimpleNamespace(_exit=exits.append))
+    monkeypatch.setattr(late_stop, "os", SimpleNamespace(_exit=exits.append, environ=os.environ))
     clock = SimpleNamespace(monotonic=time.monotonic, time=time.time, sleep=pause)
     monkeypatch.setattr(late_stop, "time", clock)
 

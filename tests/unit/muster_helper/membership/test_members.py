@@ -301,6 +301,7 @@ def held(node: FakeMember) -> str:
         constraints = SubElement(configuration, "constraints")
     SubElement(constraints, "rsc_ticket", id=hold.constraint, ticket=hold.ticket)
     node.live = tostring(cib, encoding="unicode")
+    node.answers["crm_ticket"] = RunResult(105, "", "No such ticket")
     return hold.constraint
 
 
