@@ -12,9 +12,8 @@ def command(target: str, since: float) -> tuple[str, ...]:
         target: the node's name.
         since: the time of the fence, in seconds since 1970.
     """
-    files = (f"EnvironmentFile=-/etc/{each}/pacemaker" for each in ("default", "sysconfig"))
     # The supervisor returns with Pacemaker, and starts the unit again if it is still needed.
-    properties = (*files, "PartOf=pacemaker.service", "Restart=on-failure", "RestartSec=15")
+    properties = ("PartOf=pacemaker.service", "Restart=on-failure", "RestartSec=15")
     return (
         *("systemd-run", f"--unit=muster-late-stop-{target}.service", "--collect", "--quiet"),
         "--on-active=3",  # the failover needs the CPU first

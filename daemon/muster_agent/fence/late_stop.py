@@ -25,6 +25,8 @@ from muster_common.aws.imds import Metadata
 from muster_common.corosync.quorumtool import Membership
 from muster_common.errors import MusterError
 from muster_common.fence_options import Options
+from muster_common.host import pacemaker_environment
+from muster_common.host.paths import Paths
 from muster_common.host.runner import HardenedRunner, Runner
 from muster_common.model.placement import NodeCondition
 from muster_common.pacemaker import cib_reader, crm_mon, fallback, fence_history, live, placeholder
@@ -39,6 +41,7 @@ def main() -> None:
     """Work until the node needs no stop and has no hold."""
     target, since = sys.argv[1:]
     run = HardenedRunner()
+    os.environ.update(pacemaker_environment.of_agents(run, Paths()))  # it has the proxy for EC2
     status = follow(Aftermath(Member(target, float(since), run)))
     sys.stdout.flush()
     os._exit(status)  # the other thread may be inside OpenSSL, which an ordinary exit would unload

@@ -480,6 +480,12 @@ async def test_stop_is_repeated_after_the_fence_until_ec2_is_back(node, program)
     assert (pair.peer.state, pair.stops()) == (State.STOPPED, [("ok", True)])
 
 
+async def test_program_has_the_environment_of_pacemakers_unit(node, program, monkeypatch):
+    monkeypatch.setenv("NO_PROXY", "")
+    node.change(environment="NO_PROXY=*", **BACK)
+    assert (await program(), os.environ["NO_PROXY"]) == ([0], "*")
+
+
 async def test_confirmation_takes_effect_while_a_call_of_ec2_hangs(held, program, monkeypatch):
     answer = threading.Event()
 
