@@ -14,7 +14,7 @@ from muster_agent.postgresql.server import Server
 from muster_agent.postgresql.settings import configuration
 from muster_common.corosync.quorumtool import RING_STEP
 from muster_common.model.fence_exchange import Request, digest
-from muster_sim.postgresql import fencer
+from muster_sim.postgresql import fencer, scripts
 from muster_sim.postgresql.database import RUN
 from muster_sim.postgresql.documents import format_ring
 from muster_sim.postgresql.scene import Scene
@@ -204,6 +204,20 @@ def test_closed_standby_is_stopped_for_its_refusal(monkeypatch):
         monkeypatch.setattr(Server, "is_closed", property(lambda server: server.node == "c"))
         lose(scene, "a")
         assert (fence(scene, "a"), is_committing(scene), scene.c.postmaster) == (True, False, None)
+
+    play(script)
+
+
+def test_closed_standby_returns_for_the_election_that_needs_it():
+    def script(scene):
+        scripts.begin_batch(scene)
+        scripts.restart_closed(scene, "c")
+        assert scene.act("c", "monitor") == ocf.SUCCESS
+        scene.kernel.sleep(2)
+        scene["b"]
+        lose(scene, "a")
+        assert fence(scene, "a")
+        assert scene.act("b", "promote") == ocf.SUCCESS
 
     play(script)
 

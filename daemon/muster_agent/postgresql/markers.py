@@ -28,6 +28,7 @@ class Memo(StrEnum):
     """A text that one run of a job leaves for a later one, or for the monitor."""
 
     FAILURE = "failure"  # why the standby's job has ended
+    INTERRUPTED = "interrupted"  # a fence has stopped the server, and its job starts it again
     PROBLEM = "problem"  # the report on the last backup or login
     BLOCKED = "blocked"  # when commits were first and last seen waiting
     ARCHIVED = "archived"  # the archive's highest timeline

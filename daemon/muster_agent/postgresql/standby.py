@@ -86,6 +86,10 @@ class Standby:
         try:
             return self._step(self._pacemaker.read())
         except _EndedError as ended:
+            if self._server.markers.read_memo(Memo.INTERRUPTED):
+                self._server.markers.write_memo(Memo.INTERRUPTED, "")
+                self._is_opening = False
+                return self._restart("it has to load a refusal")
             self._server.markers.write_memo(Memo.FAILURE, str(ended))
             raise
         except ArchiveError as failed:

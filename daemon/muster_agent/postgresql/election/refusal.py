@@ -9,6 +9,7 @@ from contextlib import suppress
 
 from muster_agent.postgresql import processes, rules, scores
 from muster_agent.postgresql.directory import storage
+from muster_agent.postgresql.markers import Memo
 from muster_agent.postgresql.pacemaker import REFUSED, View
 from muster_agent.postgresql.programs import StepError, log
 from muster_agent.postgresql.rules import Record
@@ -46,6 +47,8 @@ def confirm(server: Server, request: Request) -> None:
         raise StepError(f"{record.primary} does not need this partition's standbys")
     if server.is_closed:  # it cannot show that it has loaded the refusal, and its next start will
         _store(server, record)
+        with suppress(OSError):  # Pacemaker would restart it only after the election that needs it
+            server.markers.write_memo(Memo.INTERRUPTED, "true")
         server.stop(_PATIENCE)
     _refuse(server, record)
 
