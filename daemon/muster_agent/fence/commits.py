@@ -60,10 +60,10 @@ class CommitFence:
 
     def conclude(self, *, is_proven: bool, is_off: bool = False) -> None:
         """Tell the members whether the node may be running, and hand over what is left to do."""
-        hold = self.search.hold
+        hold = self.search.close()
         with suppress(MusterError, OSError):
             if is_off and hold is not None:
-                self._tools.run(fence_holds.release(hold))
+                fence_holds.end(self._tools, hold)
                 hold = None
             self._tell_members(is_proven=is_proven, is_over=is_proven or is_off)
         if is_proven or hold is not None:

@@ -4,6 +4,7 @@ import os
 import time
 from collections.abc import Callable, Collection, Mapping
 from contextlib import suppress
+from threading import Lock
 from xml.etree.ElementTree import Element
 
 from muster_agent import cluster
@@ -44,6 +45,7 @@ class Search:
         self._target, self._run, self._channel = target, run, channel
         self._tools, self.cib = live.Tools(run, _TOOL), Element("cib")
         self.hold: Hold | None = None
+        self._writing, self._is_closed = Lock(), False
         self._held_in = 0  # the ring of that write
         self._began = time.time()  # before the agent's first stop
         self._first = self._absent_at = time.monotonic()
@@ -62,6 +64,12 @@ class Search:
             if wait(pause):
                 return False
             pause = min(2 * pause, _LONGEST_PAUSE)
+
+    def close(self) -> Hold | None:
+        """Return `hold` once no write of it is under way, and allow no other."""
+        with self._writing:
+            self._is_closed = True
+            return self.hold
 
     def _attempt(self) -> None:
         cib = self.cib = self._tools.cib(local=True)
@@ -119,10 +127,12 @@ class Search:
         """Return True if the target has a hold. A release that is under way must not end it."""
         is_own = found and self.hold and found.ticket == self.hold.ticket
         if unheld or (found and not (is_own and self._held_in == ring.ring)):
-            hold = self.hold = Hold(self._target, _token(), int(self._began))
-            self._tools.run(
-                fence_holds.hold(self.cib, self._target, unheld, hold.token, hold.since)
-            )
+            with self._writing:
+                if self._is_closed:
+                    raise _NoProofError
+                hold = self.hold = Hold(self._target, _token(), int(self._began))
+                for write in (fence_holds.write_copy, fence_holds.hold):
+                    self._tools.run(write(self.cib, self._target, unheld, hold.token, hold.since))
             self._held_in = ring.ring
         return bool(unheld or found)
 

@@ -176,10 +176,27 @@ def test_hold_precedes_the_request_and_outlasts_the_agent_unless_the_node_is_off
     else:
         with pytest.raises(TimeoutError, match="EC2"):
             members.race(stop)
-    [first, second, *_] = (each for each in members.ran if "--query" not in each)
+    [copy, first, second, *_] = (each for each in members.ran if "--query" not in each)
+    assert (copy.split()[0], copy.split()[-1]) == ("crm_ticket", "app")
+    assert members.has_run("--cleanup") == is_off
     assert ('<resource_ref id="app"/>' in first, " refuse c " in second) == (True, True)
     assert members.has_run("cibadmin --delete") == is_off
     assert members.has_run(late_stop_unit.PROGRAM) != is_off
+
+
+def test_stop_that_ends_during_the_write_of_the_hold_leaves_none(members):
+    class Slow(list):
+        def append(self, command):
+            if "--set-attr" in command:
+                writing.set()
+                time.sleep(0.2)
+            super().append(command)
+
+    writing = threading.Event()
+    members.ran, members.has_service, members.is_confirmed = Slow(), True, False
+    assert not members.race(writing.wait)
+    changes = [x.split()[1] for x in members.ran if x.startswith("cibadmin") and "query" not in x]
+    assert changes == ["--modify", "--delete"]
 
 
 @pytest.mark.parametrize(

@@ -184,7 +184,7 @@ def run_program(argv, **_):
             world.tell(node, f"{name} {change}")
         case ["systemd-run", *_, "refuse", _, _, _, _]:
             return RunResult(int(not confirm(Request.decode(" ".join(argv[-5:]).encode()))), "", "")
-        case ["attrd_updater" | "systemd-run", *_]:
+        case ["attrd_updater" | "crm_ticket" | "systemd-run", *_]:
             pass
         case _:
             raise NotImplementedError(f"{__file__} has no {argv}")
