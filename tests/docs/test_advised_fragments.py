@@ -70,7 +70,7 @@ TABLES = (
 OPTIONS = {
     ("corosync", "crypto"): {"cipher", "hash"},
     ("property",): {*vocabulary.PROPERTY},
-    ("fencing", "options"): {*vocabulary.FENCING, "skip_os_shutdown"},
+    ("fencing", "options"): {*vocabulary.FENCING, "skip_os_shutdown", "wait_for_stop"},
     ("resource", 0, "operations", "monitor"): {*vocabulary.OPERATION},
     ("resource", 0, "meta"): {*vocabulary.META, "muster-move-unreachable"},
     ("resource", 1, "clone"): {*vocabulary.CLONE},

@@ -144,7 +144,7 @@ class _Pacemaker(Pacemaker):
         self._db.tell("<record>" if record.generation == RECORD.generation else "<commit>")
         self._db.record = record
 
-    def swap(self, record, view):
+    def swap(self, record, view, _at=None):
         if view.record != self._db.record:
             raise StepError("cibadmin: No such device or address")
         self.amend(record, view.record)

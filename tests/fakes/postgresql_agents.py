@@ -84,7 +84,9 @@ class Agents:
 
         monkeypatch.setattr(Pacemaker, "amend", amend)
         monkeypatch.setattr(Pacemaker, "claim", amend)
-        monkeypatch.setattr(Pacemaker, "swap", lambda own, new, view: amend(own, new, view.record))
+        monkeypatch.setattr(
+            Pacemaker, "swap", lambda own, new, view, *_: amend(own, new, view.record)
+        )
         monkeypatch.setattr(Pacemaker, "read", lambda _: self.view())
         monkeypatch.setattr(Pacemaker, "publish", publish)
         monkeypatch.setattr(Pacemaker, "note", lambda *_: None)

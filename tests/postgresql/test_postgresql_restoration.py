@@ -166,7 +166,7 @@ class SlowCib:
         control = {"Latest checkpoint's REDO WAL file": ""}
         for owner, name, stand_in in (
             (Pacemaker, "read", lambda _: View("c", {}, self.record)),
-            (Pacemaker, "swap", lambda _, record, view: self._send(record, view.record)),
+            (Pacemaker, "swap", lambda _, record, view, *_at: self._send(record, view.record)),
             (Server, "control", lambda _: control),
             (restoration, "_retire", lambda _: None),
             (copies, "as_postgres", lambda *_: None),

@@ -46,7 +46,7 @@ def promote(members, candidate, monkeypatch):
     view = View("postgres", {name: Member(name, True, True, {}) for name in "abc"}, members.record)
     records = [members.record]
     monkeypatch.setattr(Pacemaker, "read", lambda _: replace(view, record=records[-1]))
-    monkeypatch.setattr(Pacemaker, "swap", lambda _, record, _view: records.append(record))
+    monkeypatch.setattr(Pacemaker, "swap", lambda _, record, *_view: records.append(record))
     monkeypatch.setattr(Pacemaker, "set_score", lambda *_: None)
     promotion.promote(candidate, time.monotonic() + 60)
 

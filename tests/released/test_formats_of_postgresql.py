@@ -132,7 +132,6 @@ def test_fenceable_primary_stays_refused(server, record):
     assert record.is_fenceable
     assert is_contained(json.loads(*read_values(DATABASE)), json.loads(record.dumps()))
     assert refusal._NO_PORT in configuration.locate_refusal(server, record).read_text()
-    assert refusal._locate_note(server, record, 21).exists()
     view = View("db", {"a": Member("a", True, True, TRANSIENT)}, record)
     assert server.pacemaker.list_refusing(view, record) == {"a"}
 

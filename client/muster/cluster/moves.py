@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from xml.etree.ElementTree import Element
 
-from muster.cluster import names
+from muster.cluster import names, under_way
 from muster.cluster.programs import SECONDS, pacemaker
 from muster.cluster.trusted import Trusted
 from muster.errors import ClientError
@@ -18,7 +18,7 @@ from muster_common.messages.message import Problem
 from muster_common.pacemaker import cib_reader, crm_mon, live
 from muster_common.pacemaker.placement import read_placement
 from muster_common.pacemaker.transition import Action
-from muster_common.safety import last_choice, local_data, moves, only_copy
+from muster_common.safety import fence_holds, last_choice, local_data, moves, only_copy
 
 
 @dataclass(frozen=True)
@@ -114,6 +114,9 @@ def prepare_release(resource: Trusted, to: Trusted, now: float) -> Move | None:
     own = (each for each in only_copy.read(cib) if each.resource in primitives)
     if not (holds := tuple(each for each in own if not only_copy.is_running(cib, each))):
         return None
+    held = fence_holds.list_held(cib)
+    targets = (held[each.resource] for each in holds if each.resource in held)
+    under_way.require_no_fence_hold(f"start {resource}", targets)
     move = Move(
         resource,
         names.node(to, cib) if to else to,

@@ -5,12 +5,10 @@ import argparse
 from muster.cli import failovers, maintenance, remote_options
 from muster.cli.context import Context, require_root
 from muster.cli.operation import follow
-from muster.cluster import moves, names, under_way, watch_file
-from muster.cluster.programs import pacemaker
+from muster.cluster import moves, names, watch_file
 from muster.cluster.trusted import NOTHING
 from muster_api.constants import Exit, Work
 from muster_api.json_fields import Document, rows, text
-from muster_common.safety import fence_holds
 
 PROMOTED = "Promoted"
 FLAGS = ("accept_data_loss", "timeout")
@@ -46,9 +44,6 @@ def run(options: argparse.Namespace, context: Context) -> int:
     require_root("change the cluster")
     named = names.group_of_address(options.resource)
     if waiting := moves.prepare_release(named, options.node, context.wall()):
-        held = fence_holds.list_held(pacemaker().cib())
-        targets = (held[each] for each in waiting.primitives if each in held)
-        under_way.require_no_fence_hold(f"start {named}", targets)
         failovers.release(context, waiting, options.timeout, accepted=options.accept_data_loss)
         return Exit.OK
     watch_file.await_current()
