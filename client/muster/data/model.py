@@ -5,7 +5,7 @@ typed, and reach the cluster only through a `Site`. Everything raises ClientErro
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Protocol
 from xml.etree.ElementTree import Element
 
@@ -130,7 +130,7 @@ class ReplacedData:
     id: str
     node: str
     time: float
-    size: int
+    size: int = field(compare=False)  # a file system may allocate its blocks later
     other_copy: str = ""
     note: str = ""
     obstacle: str = ""
