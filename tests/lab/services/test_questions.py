@@ -10,8 +10,8 @@ from muster_demo.cluster import PRIVATE
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.kind(SERVICES)]
 
-JOURNAL = "/var/log/orders"
-WRITE = f"""install -o files /dev/null {JOURNAL}
+JOURNAL = "/var/log/files/orders"  # any other directory is searched only now and then
+WRITE = f"""install -D -o files /dev/null {JOURNAL}
 systemd-run --collect --unit=orders \\
     sh -c 'while date >> {JOURNAL}; do sync {JOURNAL}; sleep 2; done'
 """
