@@ -157,6 +157,9 @@ class _Pacemaker(Pacemaker):
     def publish(self, prefix, value):
         self._db.attributes["a"][f"{prefix}db"] = value
 
+    def declare_ring_bound(self, _view):
+        pass
+
     def note(self, *_):
         pass
 

@@ -80,7 +80,7 @@ def _ask_holders(
         if storage.is_diverged(server) or server.pacemaker.attribute(view, name, UNUSABLE):
             del known[name]
     may_have_missed = record.voters.acks > 1 and record.primary not in states
-    refusing = server.pacemaker.list_refusing(view, record)
+    refusing = server.pacemaker.list_refusing(view, record) if may_have_missed else set()
     if may_have_missed and (refusing or configuration.locate_refusal(server, record).exists()):
         # A voter that has missed the fence may still be completing the former primary's commits.
         known = {name: each for name, each in known.items() if name in refusing}
