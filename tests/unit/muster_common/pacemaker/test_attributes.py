@@ -17,4 +17,5 @@ def test_no_name_is_used_twice_or_begins_with_a_prefix():
     assert [(p, v) for p in prefixes for v in values if v != p and v.startswith(p)] == [
         (attributes.REPLICATION, attributes.DATA_LEDGER),  # so that 0.4.0 leaves them alone
         (attributes.REPLICATION, attributes.VOLUME_SWITCHES),
+        (attributes.REPLICATION, attributes.HELD_SERVICES),
     ]
