@@ -180,7 +180,8 @@ class TwoTiers:
 
     def await_return(self, node: Node) -> None:
         """Wait until a node whose stop has landed is a member again."""
-        booted_again(self.cluster, node, None, 240)
+        with suppress(MachineError):  # the fence for its loss can end that boot; another follows
+            booted_again(self.cluster, node, None, 240)
         self.await_online(node)
 
     def finish(self, *stopping: Node) -> None:
